@@ -67,9 +67,4 @@ std::uint64_t backup_process::spare_disk_bytes() {
                                   host_.reserve_bytes);
 }
 
-persistence::medium& backup_process::data_medium() {
-  host_.device.heal();  // Armed faults are meant for the node's own process.
-  return host_.device.medium();
-}
-
 }  // namespace troupe::sim

@@ -38,7 +38,6 @@ class backup_process final : public backup::task_host {
   backup::store& repository() override;
   std::uint64_t spare_disk_bytes() override;
   void require_memory_for_tree() override {}
-  persistence::medium& data_medium() override;
   std::uint64_t new_repository_id() override { return chance_() | 1; }
   std::int64_t now_ms() override { return host_.wall_ms(); }
 

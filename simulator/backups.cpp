@@ -250,6 +250,7 @@ void backups::deliver_reports(agent& a) {
       continue;
     }
     a.reported = std::get<backup::archive_state>(report);
+    if (a.reported.lease_token != 0) tokens_.insert(a.reported.lease_token);
     a.coordinator.on_report(*a.job, a.reported, a.host.env->monotonic_ms());
   }
 }
@@ -282,6 +283,8 @@ void backups::run_step(agent& a, backup::lane lane) {
     tested_in_calm_ |= passed && listed_in_calm_;
     listed_in_calm_ |= listed;
   }
+  if (listing != nullptr && listing->outcome().admitted.is_fork && !a.host.damaged && repository_.is_intact())
+    world_.breach("backups_restore", "node " + std::to_string(a.host.id) + " takes its own ensemble for a fork");
   if (listed && at_once) check_.on_listed(a.reported);
   if (listed && at_once && chance_.one_in(4)) check_.restore_reported(a.reported, false);
   if (failure) judge_failure(a, *failure, refused_listing);
@@ -291,9 +294,10 @@ void backups::run_step(agent& a, backup::lane lane) {
 void backups::judge_failure(agent& a, const backup::task_failure& failure, const backup::contents& listed) {
   const bool is_refused = failure.kind == backup::problem_kind::foreign_repository;
   const bool saw_renewal = is_refused && failure.text.find("was still running") != std::string::npos;
-  const bool needs_operator = saw_renewal
-                                  ? replaced_ensemble_ran_ || repository_.ever_disturbed()
-                                  : is_refused && (repository_id_lost_ || lacks_proof(a.reported, listed, repository_));
+  const bool needs_operator =
+      saw_renewal
+          ? replaced_ensemble_ran_ || repository_.ever_disturbed() || tokens_.size() > 1 || a.reported.lease_token == 0
+          : is_refused && (repository_id_lost_ || lacks_proof(a.reported, listed, repository_));
   if (needs_operator) {
     if (calm_) take_over(a);
     return;
@@ -333,12 +337,14 @@ void backups::archive_last_transactions(node_id id, zxid_t applied) {
     process.worker().advance(order, now_ms);
     if (process.complete(backup::lane::archive)) now_ms += settings_.longest_retry_ms;
   }
-  check_.on_stopped(process.files(), order.committed);
+  // A node that has not heard of the token cannot tell its own ensemble from a clone.
+  if (!repository_.has_lease_of_other(order.known.lease_token)) check_.on_stopped(process.files(), order.committed);
 }
 
 void backups::before_new_ensemble() {
   check_.judge();
   replaced_ensemble_ran_ = false;
+  tokens_.clear();
 }
 
 void backups::start_second_ensemble(second_ensemble::data own) {
@@ -385,16 +391,17 @@ bool backups::has_sound_node() const {
 
 bool backups::settled(std::string* why) const {
   if (nodes_.watch().committed().empty() || !has_sound_node()) return true;
-  std::optional<std::string> base_name;
+  std::optional<backup::archive_state> first;
   for (const auto id : nodes_.ids()) {
     const auto& n = nodes_.at(id);
     if (!n.up || n.release < known_level) continue;
     const auto* a = agent_of(id);
     const auto status = a != nullptr ? a->coordinator.current_status(n.env->monotonic_ms()) : backup::status{};
-    // Until the worker's next heartbeat, another node may name a base backup that retention has just removed.
-    if (!base_name) base_name = status.archive.base_name;
-    const bool is_current =
-        status.archive.archived == nodes_.watch().last_committed() && status.archive.base_name == *base_name;
+    // Until the worker's next heartbeat, another node may name a base backup that was just removed or replaced.
+    if (!first) first = status.archive;
+    const bool is_current = status.archive.archived == nodes_.watch().last_committed() &&
+                            status.archive.base_name == first->base_name &&
+                            status.archive.restorable_from == first->restorable_from;
     if (status.healthy && is_current) continue;
     *why = "node " + std::to_string(id) + " reports " + (status.healthy ? "healthy" : "unhealthy") + " backups up to " +
            persistence::zxid_text(status.archive.archived) + " " + status.archive.problem;

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "cluster/backup/messages.hpp"
@@ -73,6 +74,7 @@ class backups {
   std::map<node_id, backup::saved_record> saved_;  ///< as in the data directories
   backup::worker_settings settings_;
   std::unique_ptr<second_ensemble> second_;
+  std::set<std::uint64_t> tokens_;  ///< of the lease: several if workers of this ensemble have not heard of each other
   bool injects_faults_;
   bool replaced_ensemble_ran_ = false;  ///< beside the present one
   bool repository_id_lost_ = false;

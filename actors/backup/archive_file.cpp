@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <fstream>
 #include <string>
 
 #include "base/crc32c.hpp"
@@ -25,6 +26,26 @@ std::string checksum_of(std::string_view message) {
   return {reinterpret_cast<const char*>(&sum), checksum_bytes};
 }
 
+/// Differs for two directories that can be in use at the same time, and stays when a snapshot is put in the place of the directory.
+/// Containers use the same paths, so the place is the mounted volume and the path inside it.
+std::uint32_t place_of(const std::filesystem::path& data_dir) {
+  std::string boot_id;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
+  std::error_code ignored;
+  const auto path = std::filesystem::canonical(data_dir, ignored);
+  struct stat volume {};
+  if (::stat(path.c_str(), &volume) != 0) persistence::fail_file(data_dir, "stat", errno);
+  auto root = path;
+  while (root.has_relative_path()) {
+    struct stat parent {};
+    if (::stat(root.parent_path().c_str(), &parent) != 0 || parent.st_dev != volume.st_dev) break;
+    root = root.parent_path();
+    volume = parent;
+  }
+  return persistence::crc32c(boot_id + " " + std::to_string(volume.st_dev) + " " + std::to_string(volume.st_ino) + " " +
+                             path.lexically_relative(root).string());
+}
+
 backup::saved_record record_of_repository(std::uint64_t id, std::uint32_t location) {
   backup::saved_record saved;
   saved.record.state.repository_id = id;
@@ -43,12 +64,14 @@ backup::saved_record read_archive_file(const std::filesystem::path& data_dir) {
   if (bytes.size() <= checksum_bytes || !bytes.ends_with(checksum_of(message)))
     throw persistence::storage_error(name.string() + ": wrong checksum");
   auto saved = backup::decode_saved_record(shared_bytes::copy_of(message));
+  if (saved.place != place_of(data_dir)) saved.record.state.lease_token = 0;
   if (saved.timeline == persistence::read_mark(data_dir)) return saved;
   return record_of_repository(saved.record.state.repository_id, saved.record.state.location);
 }
 
 void write_archive_file(const std::filesystem::path& data_dir, backup::saved_record saved) {
   saved.timeline = persistence::read_mark(data_dir);
+  saved.place = place_of(data_dir);
   const auto message = backup::encode(saved);
   persistence::system_medium().replace(data_dir / archive_file_name,
                                        std::string(message.view()) + checksum_of(message.view()));

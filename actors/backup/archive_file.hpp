@@ -9,6 +9,7 @@
 namespace troupe::actors {
 
 /// Empty if there is no file. Of a record from before a restore or recovery, only the repository id is kept.
+/// The token of the lease is kept only if the file was written in this place since the machine has booted: any other may be a clone's.
 backup::saved_record read_archive_file(const std::filesystem::path& data_dir);
 void write_archive_file(const std::filesystem::path& data_dir, backup::saved_record);
 /// For a directory that was just restored or recovered: records only the repository. The file belongs to the directory's owner.

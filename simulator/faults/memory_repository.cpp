@@ -36,7 +36,8 @@ zxid_t last_zxid_in(const std::string& name) {
   constexpr std::size_t zxid_digits = 16;
   if (const auto piece = backup::parse_log_name(name)) return piece->last;
   if (!name.ends_with(".backup")) return 0;
-  return static_cast<zxid_t>(parse_hex_digits(name.substr(epoch_digits + 1, zxid_digits)).value_or(0));
+  return static_cast<zxid_t>(
+      parse_hex_digits(backup::without_series(name).substr(epoch_digits + 1, zxid_digits)).value_or(0));
 }
 
 }  // namespace
@@ -154,6 +155,16 @@ std::int64_t memory_repository::lease_end_ms() const {
   return at == std::string::npos ? 0 : std::strtoll(lease->second.c_str() + at + key.size(), nullptr, 10);
 }
 
+void memory_repository::copy_from(const memory_repository& other) {
+  objects_ = other.objects_;
+  keys_ = other.keys_;
+}
+
+bool memory_repository::has_lease_of_other(std::uint64_t token) const {
+  const auto lease = objects_.find(backup::lease_name);
+  return lease != objects_.end() && lease->second.find('"' + to_hex_digits(token) + '"') == std::string::npos;
+}
+
 void memory_repository::remove_lease() { objects_.erase(backup::lease_name); }
 
 bool memory_repository::add_key() {
@@ -208,9 +219,13 @@ void memory_repository::end_faults() {
 }
 
 zxid_t memory_repository::end_of_last_log_file() const {
+  backup::series_id series = 0;
+  for (const auto& [name, bytes] : objects_)
+    if (name.ends_with(".json")) series = std::max(series, backup::series_of(name));
   zxid_t end = 0;
   for (const auto& [name, bytes] : objects_)
-    if (const auto piece = backup::parse_log_name(name)) end = std::max(end, piece->last);
+    if (const auto piece = backup::parse_log_name(name); piece && piece->series == series)
+      end = std::max(end, piece->last);
   return end;
 }
 

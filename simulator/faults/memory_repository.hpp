@@ -22,6 +22,8 @@ class memory_repository {
   /// `before_request` may let time pass, and may throw. `scratch`: from new_scratch, or empty.
   backup::store open(std::function<void()> before_request, const std::filesystem::path& scratch = {});
   std::filesystem::path new_scratch();
+  /// Takes the objects and the keys.
+  void copy_from(const memory_repository&);
   /// As the checks see it: the same objects, and no request fails.
   backup::store inspect();
   /// Stores that are opened from now on encrypt with a new key, and keep the old keys. False: the key file is full.
@@ -45,6 +47,8 @@ class memory_repository {
   bool misses_pruned_object(const std::string& error, std::uint64_t since) const;
   /// When the last lease expires, by its writer's clock; 0 if there is none.
   std::int64_t lease_end_ms() const;
+  /// Whether a writer with this token would take the lease for that of a clone.
+  bool has_lease_of_other(std::uint64_t token) const;
   void remove_lease();
   zxid_t highest_ever_stored() const { return highest_ever_; }
   zxid_t end_of_last_log_file() const;

@@ -25,6 +25,7 @@ class command_machine final : public backup::environment {
   const std::map<node_id, std::unique_ptr<disk>>& created() const { return created_; }
 
   std::optional<backup::store> store;
+  std::int64_t clock_offset_ms = 0;
   std::map<path, backup::archive_state> records;
   std::function<void(std::int64_t ms)> pass_time = [](std::int64_t) {};
 
@@ -41,7 +42,7 @@ class command_machine final : public backup::environment {
   path canonical(const path& data) override { return data; }
   void require_usable(const path&, bool) override {}
   path create(const backup::new_directory&, const backup::checkpoint_writer&) override;
-  std::int64_t now_ms() override { return wall_start_ms + world_.now_ms(); }
+  std::int64_t now_ms() override { return wall_start_ms + world_.now_ms() + clock_offset_ms; }
   void sleep_ms(std::int64_t duration) override { pass_time(duration); }
   std::uint32_t random() override { return static_cast<std::uint32_t>(chance_()); }
   void warn(const std::string&) override;

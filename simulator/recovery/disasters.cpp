@@ -6,6 +6,7 @@
 #include "actors/node/startup.hpp"
 #include "persistence/backup/operations/recovery.hpp"
 #include "persistence/repair/directory_check.hpp"
+#include "simulator/recovery/forked_ensemble.hpp"
 #include "simulator/recovery/recovery_operator.hpp"
 
 namespace troupe::sim {
@@ -181,6 +182,12 @@ void recovery_operator::recover() {
   start_ensemble();
 }
 
+void recovery_operator::fork() {
+  if (!snapshot_ || chance_.one_in(3)) snapshot_ = idle_copy_of(nodes_.at(nodes_.any_node(chance_)));
+  if (!snapshot_ || !repository_.is_intact() || !owns_repository()) return;
+  forked_ensemble(world_, nodes_, repository_, chance_, *snapshot_).play();
+}
+
 std::vector<std::filesystem::path> recovery_operator::new_directories(command_machine& machine) {
   std::vector<std::filesystem::path> all;
   all.reserve(nodes_.ids().size());
@@ -221,6 +228,7 @@ void recovery_operator::replace_ensemble(command_machine& machine, log_records h
     backups_.set_record(id, has_data ? machine.records[machine.directory_for(id)] : backup::archive_state{});
   }
   timeline_ = mark;
+  snapshot_.reset();
   founded_ms_ = world_.now_ms();
 }
 

@@ -42,7 +42,8 @@ void recovery_operator::poll() {
                                        &self::verify,   &self::prune,      &self::undelete,
                                        &self::undelete, &self::change_key, &self::check,
                                        &self::check,    &self::restore,    &self::restore,
-                                       &self::recover,  &self::recover};
+                                       &self::recover,  &self::recover,    &self::fork,
+                                       &self::fork};
   (this->*commands[chance_.draw(commands.size())])();
   repository_.take_stray_upload();
   if (chance_.one_in(4)) oracle_.require_restorable(repository_.inspect(), repository_.is_intact(), chance_);
@@ -113,6 +114,7 @@ void recovery_operator::back_up() {
   const auto is_sound = [&] { return !n.damaged && n.on_disk.durable().state().current_epoch != 0; };
   const bool was_ready = is_sound() && owns_repository();
   const auto instance = n.instance;
+  const bool lacked_token = repository_.has_lease_of_other(machine.records[data].lease_token);
   const auto command = [&] {
     backup::manual_backup operation(machine, {data});
     const auto taken = operation.execute();
@@ -122,7 +124,9 @@ void recovery_operator::back_up() {
   };
   run("backup now", machine, command, [&](const std::string& error) {
     const bool lags = mentions(error, {"back up a node that serves", "back up another node"});
-    return lags || !was_ready || !is_sound() || n.instance != instance;
+    const bool lacks_token = mentions(error, {"holds the lease", "was still running"}) &&
+                             (lacked_token || repository_.has_lease_of_other(machine.records[data].lease_token));
+    return lags || lacks_token || !was_ready || !is_sound() || n.instance != instance;
   });
 }
 

@@ -43,6 +43,7 @@ class recovery_operator {
   void check();
   void restore();
   void recover();
+  void fork();
   remains strike(node&, disk& copy);
   std::string start_on(node_id, disk&);
   std::vector<std::filesystem::path> new_directories(command_machine&);
@@ -66,6 +67,7 @@ class recovery_operator {
   std::int64_t due_ms_ = 0;
   std::int64_t founded_ms_;
   std::string timeline_;
+  std::optional<second_ensemble::data> snapshot_;   ///< of a node of the present ensemble
   std::shared_ptr<const disk::image> former_node_;  ///< node 1 of the ensemble that was replaced last
 };
 

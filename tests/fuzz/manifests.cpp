@@ -23,7 +23,7 @@ void check_round_trip(std::string_view text, Parse parse, Print print) {
 
 void fuzz_one(std::string_view text) {
   check_round_trip(text, backup::parse_manifest, [](const auto& one) { return backup::to_json(one); });
-  check_round_trip(text, backup::parse_label, [](const auto& one) { return backup::to_label(one); });
+  check_round_trip(text, backup::parse_label, [](const auto& one) { return backup::to_label(one, 0); });
   if (const auto proof = backup::parse_proof(text)) FUZZ_CHECK(backup::parse_proof(to_json(*proof)).has_value());
   if (const auto piece = backup::parse_log_name(text)) FUZZ_CHECK(backup::parse_log_name(piece->name()) == piece);
   try {

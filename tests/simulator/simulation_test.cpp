@@ -187,6 +187,8 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "backup key changed",
                                 "backup of another ensemble refused",
                                 "ensemble replaced again",
+                                "fork starts a timeline",
+                                "clone kept out of the repository",
                                 "moment restored"};
   campaign c;
   for (c.first = 1; c.first <= 400 && !not_yet.empty(); c.first += 50) {

@@ -61,6 +61,13 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   if (request_.drill && !request_.mark.empty() && !is_drill(request_.mark))
     throw invalid_request("the mark " + request_.mark +
                           " is not that of a drill; use the mark that the first `restore --drill` printed");
+  const auto series =
+      request_.base_name.empty() ? series_of_timeline(all_, request_.timeline) : series_of(request_.base_name);
+  if (series != all_.series) {
+    all_ = all_.of_series(series);
+    std::erase_if(all_.unreadable, [&](const auto& problem) { return series_of(problem.first) != series; });
+    request_.when.known_archived = 0;
+  }
   const auto marked = zxid_in_mark(request_.mark);
   if (!request_.timeline.empty())
     request_.base_name =

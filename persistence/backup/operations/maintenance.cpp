@@ -71,17 +71,17 @@ retention override_retention(retention configured, std::size_t keep, std::option
 }
 
 std::vector<manifest> expired_bases(const contents& all, const retention& rule, std::int64_t now_ms) {
-  auto old = all.bases;
+  auto old = all.every_base();
   // Neither a corrupted backup nor a second one of the same transaction may drive out an earlier moment.
   for (std::set<std::string> moments; moments.size() < rule.keep && !old.empty(); old.pop_back())
     if (!all.corrupted.contains(old.back().file_name())) moments.emplace(plain_name_of(old.back().name));
   std::erase_if(old, [&](const manifest& m) { return now_ms - m.taken_ms < rule.younger_than_ms; });
-  const auto intact = without_marked_files(all).bases;
+  const auto intact = without_marked_files(all).every_base();
   auto retained = firsts_of_periods(intact, rule.period_ms, rule.keep);
   const auto for_rollback = std::find_if_not(intact.rbegin(), intact.rend(), is_hidden_after_rollback);
   if (for_rollback != intact.rend()) retained.insert(for_rollback->name);
   std::erase_if(old, [&](const manifest& m) { return retained.contains(m.name); });
-  retain_bases_after_gaps(all, old);
+  for (const auto& series : all.each_series()) retain_bases_after_gaps(series, old);
   return old;
 }
 

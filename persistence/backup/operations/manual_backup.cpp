@@ -1,10 +1,10 @@
 #include "persistence/backup/operations/manual_backup.hpp"
 
 #include <algorithm>
+#include <set>
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/base_names.hpp"
-#include "persistence/backup/worker/lease.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/log/commit_point.hpp"
 
@@ -35,7 +35,7 @@ void require_no_step_back(const contents& all, const node_files& node, zxid_t co
   if (committed >= newest.last || node_log(node).epoch() <= newest.epoch) return;
   throw storage_error(node.data.string() + ": is known to be committed only up to " +
                       persistence::zxid_text(committed) + ", and its backup would supersede the more complete backup " +
-                      newest.name + "; back up a node that serves");
+                      newest.name + "; back up a node that serves. If the ensemble was rolled back, add --take-over");
 }
 
 /// If nothing was written since a backup, that backup stands in for the new one.
@@ -51,6 +51,13 @@ void check_repeated_backup(store& repository, const contents& all, const std::st
   }
 }
 
+[[noreturn]] void refuse_leased(const foreign_lease& lease) {
+  throw storage_error("another ensemble holds the lease on the repository for " +
+                      std::to_string(lease.remaining_ms / 1000 + 1) +
+                      " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) "
+                      "has expired. If that ensemble is stopped and the wait does not shrink, remove lease.json");
+}
+
 }  // namespace
 
 manual_backup::manual_backup(environment& env, const manual_backup_request& request)
@@ -61,7 +68,25 @@ manual_backup::manual_backup(environment& env, const manual_backup_request& requ
                .new_key = request.new_key},
       store_(env.repository()) {
   require_known_repository(env, request.data);
-  request_.recorded = recorded_backups(env, request.data);
+  // The lease may pass from the stopped owner to this ensemble's worker, whose token the node records a moment later.
+  constexpr std::size_t max_holders = 2;
+  for (std::set<std::uint64_t> holders;;) {
+    survey();
+    const auto lease = check_owner();
+    ends_foreign_lease_ = request.take_over && lease.exists;
+    if (lease.remaining_ms == 0) break;
+    const bool may_wait =
+        (request.take_over || plan_.admitted.is_fork || !holders.empty()) && holders.size() < max_holders;
+    if (!may_wait || !holders.insert(lease.rival.token).second) refuse_leased(lease);
+    wait_for_change(lease);
+  }
+  listing_ = listing_.of_series(plan_.admitted.series);
+  plan_.owner_unknown = !plan_.admitted.proven && !request.take_over;
+  require_no_step_back(listing_, request_.node, plan_.committed);
+}
+
+void manual_backup::survey() {
+  request_.recorded = recorded_backups(env_, request_.node.data);
   for (int attempt = 1;; ++attempt) {
     listing_ = store_.list();
     find_commit_point();
@@ -74,9 +99,6 @@ manual_backup::manual_backup(environment& env, const manual_backup_request& requ
       if (attempt == listing_attempts || store_.list().log == listing_.log) throw;
     }
   }
-  if (plan_.admitted.new_timeline || (request_.take_over && !plan_.admitted.proven)) check_take_over();
-  plan_.owner_unknown = !plan_.admitted.proven && !request.take_over;
-  require_no_step_back(listing_, request_.node, plan_.committed);
 }
 
 void manual_backup::find_commit_point() {
@@ -101,38 +123,46 @@ void manual_backup::find_commit_point() {
         ": no transaction is known to be committed; back up a node that serves, or see `troupe recover`");
 }
 
-/// A restore drill may run the same cron job as the ensemble whose backup it has restored.
-void manual_backup::check_take_over() const {
-  if (env_.is_unclaimed(request_.node.data))
+/// A clone or a restore drill may run the same cron job as the original ensemble.
+foreign_lease manual_backup::check_owner() const {
+  const auto& admitted = plan_.admitted;
+  const bool replaces_owner = admitted.new_timeline || (request_.take_over && !admitted.proven);
+  if (!request_.take_over && !needs_lease(admitted)) return {};
+  if (replaces_owner && env_.is_unclaimed(request_.node.data))
     throw storage_error("the repository has backups of another ensemble, and no node has started on " +
                         request_.node.data.string() + "; start the node first, or name another repository");
-  const auto lease = check_foreign_lease(store_, request_.node, env_.now_ms(), nullptr, !plan_.admitted.proven);
+  // Without a lease, nothing shows whether the other fork still takes its backups.
+  if (admitted.is_fork && !request_.take_over && !store_.has(lease_name))
+    refuse_writer("this node's history has forked from theirs, by a clone or a rollback");
+  auto claim = claim_of(admitted, listing_);
+  claim.continues = !replaces_owner;
+  const auto lease = check_foreign_lease(store_, claim, request_.recorded, env_.now_ms());
   if (!request_.take_over) lease.require_not_renewed();
-  if (lease.remaining_ms != 0)
-    throw storage_error("another ensemble holds the lease on the repository for " +
-                        std::to_string(lease.remaining_ms / 1000 + 1) +
-                        " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) "
-                        "has expired. If that ensemble is stopped and the wait does not shrink, remove lease.json");
-  if (plan_.committed < plan_.admitted.must_reach || node_log(request_.node).epoch() < listing_.bases.back().epoch)
-    throw storage_error("the repository has backups of another ensemble with later zxids than " +
-                        persistence::zxid_text(plan_.committed) +
-                        ", which a restore would prefer; name another repository");
+  return lease;
+}
+
+void manual_backup::wait_for_change(const foreign_lease& lease) {
+  constexpr std::int64_t pause_ms = 1000;
+  env_.warn("waiting up to " + std::to_string(lease.remaining_ms / 1000 + 1) +
+            " s to see whether the owner of the repository still runs");
+  const auto before = store_.get_text(lease_name);
+  for (auto left_ms = lease.remaining_ms; left_ms > 0 && store_.get_text(lease_name) == before; left_ms -= pause_ms)
+    env_.sleep_ms(pause_ms);
 }
 
 manifest manual_backup::execute(const progress& told) {
-  const auto name = name_of(node_log(request_.node).epoch(), plan_.committed);
+  const auto name = series_prefix(listing_.series) + name_of(node_log(request_.node).epoch(), plan_.committed);
   check_repeated_backup(store_, listing_, name, told);
-  auto base = store_.prepare_base(request_.node, plan_.committed, env_.now_ms(), told);
-  const auto all = store_.list();
-  require_no_new_owner(listing_, all, plan_.admitted.writer);
-  store_.upload_base(base, all, false);
-  const auto after = store_.list();
-  require_no_new_owner(listing_, after, plan_.admitted.writer);
+  auto base = store_.prepare_base(request_.node, plan_.committed, env_.now_ms(), told, listing_.series);
+  const auto& writer = plan_.admitted.writer;
+  store_.upload_base(base, list_as_owner(store_, listing_, writer), false);
+  const auto after = list_as_owner(store_, listing_, writer);
   const auto& own = base.described;
   // Once a later backup is listed, pruning takes our file for abandoned.
   if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name()))
     return after.bases.back();
   store_.publish_base(base);
+  if (ends_foreign_lease_) end_foreign_lease(store_, writer.origin.mark, env_.now_ms());
   if (is_hidden_after_rollback(own))
     env_.warn("earlier releases ignore the backup " + own.name +
               "; before a rollback, write to the ensemble and take another backup");

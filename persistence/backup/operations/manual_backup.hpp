@@ -3,6 +3,7 @@
 
 #include "persistence/backup/operations/environment.hpp"
 #include "persistence/backup/ownership/admission.hpp"
+#include "persistence/backup/worker/lease.hpp"
 
 namespace troupe::backup {
 
@@ -23,7 +24,7 @@ struct manual_backup_plan {
 /// Both steps throw persistence::storage_error.
 class manual_backup {
  public:
-  /// Surveys the node and the repository, and writes nothing.
+  /// Surveys the node and the repository, and writes nothing. A take-over or a fork waits for the lease of a stopped owner.
   manual_backup(environment&, const manual_backup_request&);
 
   const manual_backup_plan& plan() const { return plan_; }
@@ -31,13 +32,16 @@ class manual_backup {
 
  private:
   void find_commit_point();
-  void check_take_over() const;
+  void survey();
+  foreign_lease check_owner() const;
+  void wait_for_change(const foreign_lease&);
 
   environment& env_;
   write_request request_;
   store& store_;
   contents listing_;
   manual_backup_plan plan_;
+  bool ends_foreign_lease_ = false;
 };
 
 }  // namespace troupe::backup

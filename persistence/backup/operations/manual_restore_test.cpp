@@ -37,9 +37,11 @@ manifest base_to_test(contents all, const std::string& name) {
 tested_backup run_restore_test(environment& env, const std::filesystem::path& data, const std::string& name,
                                const progress& told, const std::function<bool()>& was_cancelled) {
   const auto known_archived = known_archived_zxid(env, data);
-  const auto all = list_known_repository(env, data, !name.empty());
+  const auto current = list_known_repository(env, data, !name.empty());
+  const auto all = name.empty() ? current : current.of_series(series_of(name));
+  const bool is_current = all.series == current.series;
   const auto base = base_to_test(all, name);
-  for (const auto& gap : coverage_of(all, known_archived).gaps) {
+  for (const auto& gap : coverage_of(all, is_current ? known_archived : 0).gaps) {
     if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
     if (gap.after == all.end_of(base) && gap.cuts_off_log()) {
       record_corruption(env, all, base);  // The moments before the gap stay listed.
@@ -47,7 +49,7 @@ tested_backup run_restore_test(environment& env, const std::filesystem::path& da
     }
     env.warn(gap.text());
   }
-  const bool is_newest = base.name == all.bases.back().name;
+  const bool is_newest = is_current && base.name == all.bases.back().name;
   verdict found;
   try {
     found = verify(env.repository(), all, base, told);

@@ -32,6 +32,7 @@ void describe_tree(recovery_source& source, const tree::database& tree, std::int
   source.time_ms = time_ms;
   source.znodes = tree.node_count();
   source.sum = tree.sum();
+  source.epochs = tree.epochs();
 }
 
 /// For an empty repository. On another machine its path differs from the recorded one, and it may not be mounted.
@@ -179,7 +180,12 @@ void recovery::read_repository(const progress& told) {
 }
 
 bool recovery::sources_differ_in_timeline() const {
-  return data_.rows && archive_.rows && !same_timeline(data_.origin, archive_.origin);
+  if (!data_.rows || !archive_.rows) return false;
+  if (!same_timeline(data_.origin, archive_.origin)) return true;
+  // The recovered data includes the uncommitted tail of its log, which a later leader may have dropped.
+  const bool only_tail_differs = epoch_of(zab::last_common_zxid(data_.epochs, archive_.epochs)) == epoch_of(data_.zxid);
+  return !only_tail_differs &&
+         conflicts(zab::relate({data_.origin.history, data_.epochs}, {archive_.origin.history, archive_.epochs}));
 }
 
 recovery_loss recovery::loss_of(const recovery_source& chosen) const {

@@ -18,6 +18,7 @@ struct recovery_source {
   std::size_t znodes = 0;
   std::uint64_t sum = 0;
   lineage origin;
+  epoch_chain epochs;
   zab::history_identity parent;  ///< of an ensemble that begins with this tree
   known_epoch last_epoch;        ///< may be known despite a problem
 };

@@ -5,6 +5,7 @@
 #include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
 
@@ -120,7 +121,8 @@ deletion undelete_history::last_deletion(const progress& told) const {
     require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
     if (found) return *found;
     throw std::runtime_error(request_.path + " was not deleted since " + utc_text(starts.front().checkpoint_ms) +
-                             ", where the repository begins; name the deleted znode itself, or a moment with --at");
+                             ", where the repository begins; name the deleted znode itself, or a moment with --at" +
+                             other_series_hint(all_, {}));
   }
 }
 

@@ -1,10 +1,8 @@
 #include "persistence/backup/ownership/admission.hpp"
 
 #include <algorithm>
+#include "persistence/backup/ownership/earlier_releases.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/backup/repository/restoring.hpp"
-#include "persistence/backup/repository/taking.hpp"
-#include "persistence/directory/instance_file.hpp"
 
 namespace troupe::backup {
 
@@ -12,10 +10,7 @@ using persistence::storage_error;
 
 namespace {
 
-[[noreturn]] void refuse_writer(const std::string& why) {
-  throw backup_error(problem_kind::foreign_repository, "the repository has backups of another ensemble: " + why +
-                                                           "; give each ensemble its own repository");
-}
+using zab::relation;
 
 [[noreturn]] void refuse_foreign(const std::string& file, const lineage& owner, const lineage& writer) {
   refuse_writer(file + " is of another ensemble (history " + history_id_text(owner.history) +
@@ -25,8 +20,12 @@ namespace {
 class admission_check {
  public:
   admission_check(const store& repository, contents all, std::optional<std::uint64_t> id, const write_request& request)
-      : store_(repository), all_(std::move(all)), id_(id), request_(request) {
-    result_.writer = node_log(request.node).lineage_at(request.committed);
+      : store_(repository),
+        all_(std::move(all)),
+        request_(request),
+        earlier_{repository, all_, id, request, result_.writer.origin.history} {
+    result_.writer = read_history(request.node, request.committed);
+    result_.series = all_.series;
   }
 
   admission run() {
@@ -40,11 +39,10 @@ class admission_check {
       return result_;
     }
     check_key();
-    const bool has_backups = std::ranges::find(all_.bases, writer().mark, &manifest::timeline) != all_.bases.end();
-    if (!writer().mark.empty() && !has_backups)
+    if (!writer().mark.empty() && std::ranges::count(all_.every_base(), writer().mark, &manifest::timeline) == 0)
       check_restored_writer();
-    else if (request_.take_over && diverge(lineage_of(newest()), writer()))
-      start_timeline(false);
+    else if (is_of_other_timeline())
+      check_other_timeline();
     else
       check_continuation();
     return result_;
@@ -52,14 +50,12 @@ class admission_check {
 
  private:
   const manifest& newest() const { return all_.bases.back(); }
-  const lineage& writer() const { return result_.writer; }
-
-  /// True if the writer's ensemble was restored from a backup in this repository that had no history id.
-  bool descends_from_repository() const { return id_ && writer().history.descends_from(repository_ancestor(*id_).id); }
+  const lineage& writer() const { return result_.writer.origin; }
 
   /// The first base backup may be in progress, or the manifests may be lost.
-  void check_log_without_base() const {
-    if (all_.log.empty() || request_.take_over || descends_from_repository()) return;
+  void check_log_without_base() {
+    if (all_.log.empty() || earlier_.are_writers_parent()) return;
+    if (request_.take_over) return start_timeline(false);
     const auto last = std::ranges::max(all_.log, {}, &log_piece::last);
     lineage owner;
     const auto read_label = [&](container_reader& parts) {
@@ -74,6 +70,8 @@ class admission_check {
     }
     if (diverge(owner, writer()) && !are_related(owner.history, writer().history))
       refuse_foreign(last.name(), owner, writer());
+    if (same_timeline(owner, writer()) && compare_with_archive(result_.writer, store_, all_).found == relation::fork)
+      start_fork();
   }
 
   void check_key() const {
@@ -86,76 +84,102 @@ class admission_check {
                            "backup now --new-key` with a new one");
   }
 
-  bool is_recorded_repository() const {
-    const auto& recorded = request_.recorded;
-    if (id_) return *id_ == recorded.repository_id;
-    return std::ranges::any_of(recorded.catalog.bases, [&](const auto& base) {
-      return base.last == newest().last && base.taken_ms == newest().taken_ms;
-    });
-  }
-
-  bool has_taken_newest() const {
-    const auto& node = request_.node;
-    return newest().instance != 0 && newest().instance == persistence::read_instance(node.data, *node.on);
-  }
-
   void check_restored_writer() {
     // An ensemble that has backups elsewhere was not restored just now: it has been given the wrong repository.
-    const bool uses_another = !request_.by_hand && !request_.recorded.base_name.empty() && !is_recorded_repository();
+    const bool uses_another = !request_.by_hand && !request_.recorded.base_name.empty() && !earlier_.are_remembered();
     const bool proven = !uses_another && is_successor();
     if (!proven && !request_.take_over) refuse_unproven();
+    // A later restore begins in a higher epoch, so it has superseded this one.
+    if (!is_above_archive(request_.committed) && !request_.take_over)
+      refuse_writer("they have later zxids than " + persistence::zxid_text(request_.committed));
     start_timeline(proven);
   }
 
   bool is_successor() {
     const auto& history = writer().history;
     if (newest().history.descends_from(history.id)) return false;
-    const auto is_parent = [&](const manifest& base) { return history.descends_from(derived_id(base.sha256)); };
-    if (are_related(history, newest().history) || std::ranges::any_of(all_.bases, is_parent)) return true;
-    if (descends_from_repository()) return true;
+    if (are_related(history, newest().history) || earlier_.are_writers_parent()) return true;
     if (newest().history.id != 0 && !history.ancestors.empty()) return false;
-    if (is_recorded_repository()) return true;
+    if (earlier_.are_remembered()) return true;
     // Release 0.2 records no timeline, so these may be the writer's own backups.
     find_end();
-    return log_holds_end();
+    return log_holds_end().value_or(false);
+  }
+
+  bool is_restored_by_other() const { return !newest().timeline.empty() && newest().timeline != writer().mark; }
+
+  bool is_of_other_timeline() const {
+    return is_restored_by_other() || diverge(lineage_of(newest()), writer()) ||
+           newest().history.descends_from(writer().history.id);
+  }
+
+  void check_other_timeline() {
+    if (request_.take_over) return start_timeline(false);
+    if (!is_restored_by_other()) refuse_foreign(newest().name, lineage_of(newest()), writer());
+    throw backup_error(
+        problem_kind::foreign_repository,
+        "the repository is used by another ensemble, which was restored or recovered (timeline " + newest().timeline +
+            "); give each ensemble its own repository, or stop the other ensemble and run " + take_over_command);
+  }
+
+  void check_continuation() {
+    const auto found = compare();
+    if (found == relation::fork) return start_fork();
+    // Until its first transaction, an ensemble that was rolled back looks like a node that lags.
+    const bool lags = request_.committed < result_.archived;
+    if (request_.take_over && (found == relation::foreign || lags)) return start_timeline(false);
+    if (found == relation::foreign) refuse_writer("this node's transaction log differs from them");
+    result_.must_reach = result_.end ? result_.end->zxid : newest().last;
+    if (found != relation::unknown) return;
+
+    if (!request_.take_over) earlier_.require_no_contradiction();
+    result_.proven = earlier_.are_writers() || log_holds_end().value_or(false);
+    const bool may_catch_up = !request_.by_hand && request_.committed < result_.must_reach;
+    if (!result_.proven && !request_.take_over && !may_catch_up && !earlier_.may_be_writers()) refuse_unproven();
+  }
+
+  relation compare() {
+    auto readable = all_;
+    if (request_.new_key) readable.log.clear();
+    const auto [found, archived] = compare_with_archive(result_.writer, store_, readable);
+    if (conflicts(found)) return found;
+    result_.archived = archived;
+    find_end();
+    if (log_holds_end().value_or(true)) return found;
+    return are_related(writer().history, newest().history) ? relation::fork : relation::foreign;
+  }
+
+  /// Compares the last archived transaction itself. That also exposes a leader that was resumed from a snapshot of its memory, and so
+  /// has kept its epoch id. Nothing if the node's log does not cover that zxid.
+  std::optional<bool> log_holds_end() const {
+    node_log log(request_.node);
+    const auto& end = result_.end;
+    if (log.is_replaced() || !end || request_.committed < end->zxid) return std::nullopt;
+    if (const auto own = log.record_at(end->zxid)) return time_of(*own) == end->time_ms;
+    return end->surely_committed && log.spans(end->zxid) ? std::optional(false) : std::nullopt;
+  }
+
+  bool is_above_archive(zxid_t zxid) const {
+    return zxid > all_.end_of(newest()) && node_log(request_.node).epoch() >= newest().epoch;
+  }
+
+  void start_fork() {
+    result_.is_fork = true;
+    start_timeline(true);
   }
 
   void start_timeline(bool proven) {
     result_.new_timeline = true;
     result_.proven = proven;
+    result_.archived = 0;
     result_.end.reset();
     result_.corrupted.clear();
-    // File names order the repository, and the log of the earlier timeline must not seem to continue the new base backup.
-    result_.must_reach = all_.end_of(newest()) + 1;
-  }
-
-  void check_continuation() {
-    const auto& base = newest();
-    const auto& history = writer().history;
-    if (!base.timeline.empty() && base.timeline != writer().mark)
-      throw backup_error(problem_kind::foreign_repository,
-                         "the repository is used by another ensemble, which was restored or recovered (timeline " +
-                             base.timeline + "); give each ensemble its own repository");
-    const bool is_owner =
-        base.history.id != 0 && (history.id == base.history.id || history.descends_from(base.history.id));
-    if (diverge(lineage_of(base), writer()) || base.history.descends_from(history.id))
-      refuse_foreign(base.name, lineage_of(base), writer());
-    if (!is_owner && !base.ensemble.empty() && base.ensemble != ensemble_name_of(request_.node))
-      refuse_writer("its name is '" + base.ensemble + "'");
-    find_end();
-    result_.must_reach = result_.end ? result_.end->zxid : base.last;
-    const bool holds_end = log_holds_end();
-    result_.proven = is_owner || holds_end || is_recorded_repository() || has_taken_newest();
-    if (result_.proven || request_.take_over) return;
-    const bool may_catch_up = !request_.by_hand && request_.committed < result_.must_reach;
-    // A cron job of an earlier release has recorded nothing that could serve as proof, and must keep working.
-    // During a rolling upgrade or after a rollback, its backups follow those that have an id.
-    const auto may_be_ours = [&](const manifest& one) {
-      return one.history.id == 0 || one.history.id == history.id || history.descends_from(one.history.id);
-    };
-    const bool only_by_hand =
-        request_.by_hand && !id_ && all_.log.empty() && std::ranges::all_of(all_.bases, may_be_ours);
-    if (!may_catch_up && !only_by_hand) refuse_unproven();
+    // Earlier releases can read such a timeline too, because its ids and zxids set it apart.
+    if (!all_.bases.empty() && !same_timeline(lineage_of(newest()), writer()) &&
+        is_above_archive(result_.writer.checkpoint))
+      return;
+    result_.series =
+        next_series(all_.series, result_.writer.epochs.last_id() ^ static_cast<std::uint32_t>(writer().history.id));
   }
 
   [[noreturn]] void refuse_unproven() const {
@@ -166,48 +190,8 @@ class admission_check {
         "the repository has backups of another ensemble, as far as this node can tell: nothing links the backup " +
             newest().name + " (history " + history_id_text(newest().history) + ") to this node (history " +
             history_id_text(writer().history) +
-            "). Give each ensemble its own repository; if the repository is meant for this ensemble, run `troupe "
-            "backup "
-            "now --take-over --config-file=FILE`" +
-            (may_lag ? ". If this node only lags, back up a node that serves" : ""));
-  }
-
-  /// Throws if the log contradicts the repository. Equal ids do not rule that out, because a copied data directory keeps its id.
-  bool log_holds_end() const {
-    if (request_.by_hand && request_.committed < newest().last) check_lagging_log();
-    node_log log(request_.node);
-    if (log.is_replaced()) return false;
-    const auto& end = result_.end;
-    if (!end || request_.committed < end->zxid) return false;
-    const auto own = log.record_at(end->zxid);
-    if (own ? time_of(*own) != end->time_ms : end->surely_committed && log.spans(end->zxid))
-      refuse_different(end->zxid);
-    return own.has_value();
-  }
-
-  /// A transaction that is younger than a backup with later zxids is suspect, but a clock may have been set back in between.
-  void check_lagging_log() const {
-    if (node_log(request_.node).is_replaced()) return;
-    const auto own = node_log(request_.node).record_at(request_.committed);
-    if (!own || time_of(*own) <= newest().taken_ms) return;
-    std::optional<std::int64_t> archived_ms;
-    auto readable = all_;
-    std::erase_if(readable.bases, [&](const manifest& base) { return !store_.can_read(base); });
-    for_each_record(store_, readable, own->zxid, [&](const log_record& record) {
-      if (record.zxid == own->zxid) archived_ms = time_of(record);
-      return false;
-    });
-    if (archived_ms == time_of(*own)) return;
-    if (archived_ms) refuse_different(own->zxid);
-    throw backup_error(
-        problem_kind::foreign_repository,
-        "the repository has backups of another ensemble, or a clock was set back: this node's transaction " +
-            persistence::zxid_text(own->zxid) + " is younger than the more complete backup " + newest().name +
-            ". Give each ensemble its own repository, or back up a node that serves");
-  }
-
-  [[noreturn]] static void refuse_different(zxid_t zxid) {
-    refuse_writer("this node's transaction log differs from them at " + persistence::zxid_text(zxid));
+            "). Give each ensemble its own repository; if the repository is meant for this ensemble, run " +
+            take_over_command + (may_lag ? ". If this node only lags, back up a node that serves" : ""));
   }
 
   /// A command may have been cut off in its `put`: of the last log file, or of a merged one whose parts are still there.
@@ -242,9 +226,9 @@ class admission_check {
 
   const store& store_;
   contents all_;
-  std::optional<std::uint64_t> id_;
   const write_request& request_;
   admission result_;
+  earlier_backups earlier_;
 };
 
 }  // namespace
@@ -254,11 +238,24 @@ admission admit(const store& repository, const contents& all, std::optional<std:
   return admission_check(repository, all, repository_id, request).run();
 }
 
-void require_no_new_owner(const contents& admitted, const contents& now, const lineage& writer) {
-  if (now.bases.empty()) return;
-  const auto& newest = now.bases.back();
-  if (std::ranges::find(admitted.bases, newest.sha256, &manifest::sha256) != admitted.bases.end()) return;
-  if (diverge(lineage_of(newest), writer)) refuse_foreign(newest.name, lineage_of(newest), writer);
+contents list_as_owner(store& repository, const contents& admitted, const node_history& writer) {
+  const auto all = repository.list();
+  if (all.series > admitted.series)
+    throw repository_changed("a new timeline has begun in the repository meanwhile; try again");
+  auto own = all.of_series(admitted.series);
+  if (own.bases.empty()) return own;
+  const auto& newest = own.bases.back();
+  if (std::ranges::count(admitted.bases, newest.sha256, &manifest::sha256) != 0) return own;
+  if (diverge(lineage_of(newest), writer.origin)) refuse_foreign(newest.name, lineage_of(newest), writer.origin);
+  if (conflicts(relate(writer, newest))) refuse_writer(newest.name + " is of another fork of the history");
+  return own;
+}
+
+void refuse_writer(const std::string& why) {
+  throw backup_error(problem_kind::foreign_repository,
+                     "the repository has backups of another ensemble: " + why +
+                         "; give each ensemble its own repository, or stop the other ensemble and run " +
+                         take_over_command);
 }
 
 }  // namespace troupe::backup

@@ -1,15 +1,20 @@
 #pragma once
 /// Who may write to a backup repository. Scheduled backups and `troupe backup now` follow the same rules.
 ///
-/// The repository belongs to the history of its newest base backup. That history may continue the log, and a relative that was restored
-/// or recovered may start a new timeline. Where the backup or the node has no id, the node needs other proof: its ensemble has recorded
-/// the repository's id, its log holds the last archived transaction, or it took the newest backup. A higher epoch or zxid proves nothing.
+/// The repository belongs to the history of its newest base backup and the log after it. The writer's relation to that history decides:
+///
+///   same, ancestor, descendant   continues the backups, once it has caught up
+///   fork, or restored from it    starts a new timeline
+///   foreign, or superseded       starts one only on the operator's word
+///   unknown                      see earlier_releases.hpp
+///
+/// A clone of an idle ensemble is its descendant, so the caller also has to check that no other owner is alive (worker/lease.hpp).
 
 #include <optional>
 #include <string>
 #include <vector>
 #include "cluster/backup/archive_state.hpp"
-#include "persistence/backup/repository/store.hpp"
+#include "persistence/backup/ownership/comparison.hpp"
 
 namespace troupe::backup {
 
@@ -34,10 +39,13 @@ struct admission {
     std::string problem;
   };
 
-  lineage writer;
-  bool new_timeline = false;  ///< the caller has to check the lease of the previous owner
-  bool proven = true;         ///< false: the node is admitted only on the operator's word, or has yet to catch up
-  zxid_t must_reach = 0;      ///< the node lags behind the repository until it has committed this transaction
+  node_history writer;
+  series_id series = 0;  ///< of the writer's files
+  bool new_timeline = false;
+  bool is_fork = false;   ///< the new timeline comes from a clone or a rollback, and not from a restore
+  zxid_t archived = 0;    ///< as in `comparison`; 0 for a new timeline
+  bool proven = true;     ///< false: the node is admitted only on the operator's word, or has yet to catch up
+  zxid_t must_reach = 0;  ///< the node lags behind the repository until it has committed this transaction
   std::optional<archived_transaction> end;
   std::vector<corrupted_piece> corrupted;  ///< log files after `end`, which have to be written again
 };
@@ -45,7 +53,12 @@ struct admission {
 /// Only reads. Throws persistence::storage_error, with the remedy, if the node must not write.
 admission admit(const store&, const contents&, std::optional<std::uint64_t> repository_id, const write_request&);
 
-/// A base backup takes minutes. Throws persistence::storage_error if another ensemble has completed one since the admission.
-void require_no_new_owner(const contents& admitted, const contents& now, const lineage& writer);
+/// A base backup takes minutes. Lists the series of `admitted` again, and throws persistence::storage_error if another ensemble has
+/// completed a base backup since the admission.
+contents list_as_owner(store&, const contents& admitted, const node_history& writer);
+
+/// Throws the error for a repository of another ensemble, with its remedies.
+[[noreturn]] void refuse_writer(const std::string& why);
+inline constexpr auto take_over_command = "`troupe backup now --take-over --config-file=FILE`";
 
 }  // namespace troupe::backup

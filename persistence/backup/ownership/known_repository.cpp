@@ -5,6 +5,7 @@
 #include "base/hex.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/base_names.hpp"
 
 namespace troupe::backup {
@@ -19,12 +20,11 @@ archive_state recorded_at_location(environment& env, const std::filesystem::path
 }
 
 /// A manifest is written last, so its name proves that the backup was complete, even if its files are now lost or corrupted.
-zxid_t last_zxid_of_manifests(const store& from) {
+zxid_t last_zxid_of_manifests(const std::vector<std::string>& names, series_id series) {
   zxid_t last = 0;
-  for (const auto& name : from.file_names()) {
-    const auto dash = name.find('-');
-    if (dash == std::string::npos || !name.ends_with(".json") || !is_repository_file(name)) continue;
-    const auto digits = plain_name_of(name).substr(dash + 1);
+  for (const auto& name : names) {
+    if (!is_backup_name(name, ".json") || series_of(name) != series) continue;
+    const auto digits = plain_name_of(name).substr(name.rfind('-') + 1);
     last = std::max(last, static_cast<zxid_t>(parse_hex_digits(digits).value_or(0)));
   }
   return last;
@@ -46,18 +46,24 @@ contents list_known_repository(environment& env, const std::filesystem::path& da
   auto all = env.repository().list_readable();
   if (!older_will_do || all.bases.empty()) all.require_newest();
   for (const auto& problem : all.problems) env.warn(problem);
+  if (std::ranges::any_of(all.other_log, [&](const log_piece& file) { return file.series > all.series; }))
+    env.warn("a later timeline has log files, but no base backup yet or any more; the timeline before it is used");
   if (all.bases.empty()) require_known_repository(env, data);
   return all;
 }
 
 zxid_t known_archived_zxid(environment& env, const std::filesystem::path& data) {
   const auto& from = env.repository();
-  auto known = last_zxid_of_manifests(from);
+  const auto names = from.file_names();
+  const auto series = current_series(names);
+  auto known = last_zxid_of_manifests(names, series);
   try {
     const auto recorded = recorded_at_location(env, data);
-    if (recorded.archived != 0 && read_repository_id(from) == recorded.repository_id)
+    if (recorded.archived != 0 && series_of(recorded.base_name) == series &&
+        read_repository_id(from) == recorded.repository_id)
       known = std::max(known, recorded.archived);
-    if (const auto proof = from.last_proof()) known = std::max(known, proof->last);
+    if (const auto proof = from.last_proof(); proof && series_of(proof->name) == series)
+      known = std::max(known, proof->last);
   } catch (const persistence::storage_error& e) {
     env.warn(e.what());  // no restore depends on these files
   }
@@ -82,11 +88,13 @@ manifest choose_base(const contents& all, const std::string& name, const moment&
   if (const auto found = choose(some, when)) return *found;
   if (some.bases.empty())
     throw invalid_request("there is no backup" + (name.empty() ? "" : " '" + name + "'") +
-                          " in the repository; check the location with `troupe backup list`");
+                          " in the repository; check the location with `troupe backup list`" +
+                          other_series_hint(all, when));
   for (const auto& gap : coverage_of(all, when.known_archived).gaps)
     if (when.zxid && *when.zxid > gap.after && (gap.resumes == 0 || *when.zxid < gap.resumes))
       throw archive_gap(gap.text());
-  throw invalid_request("no backup reaches that moment; `troupe backup list` prints the restorable time ranges");
+  throw invalid_request("no backup reaches that moment; `troupe backup list` prints the restorable time ranges" +
+                        other_series_hint(all, when));
 }
 
 }  // namespace troupe::backup

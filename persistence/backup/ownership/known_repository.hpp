@@ -16,7 +16,7 @@ void require_known_repository(environment&, const std::filesystem::path& data);
 /// Warns of unreadable files. Throws as above, and also if the newest manifest is unreadable, unless `older_will_do`.
 contents list_known_repository(environment&, const std::filesystem::path& data, bool older_will_do);
 
-/// The last transaction that the repository once held, by the names of its manifests, its last restore test and the node's record;
+/// The last transaction that the current series once held, by the names of its manifests, its last restore test and the node's record;
 /// 0 if unknown. Call it before listing the repository, which may grow in between.
 zxid_t known_archived_zxid(environment&, const std::filesystem::path& data);
 

@@ -6,6 +6,12 @@
 
 namespace troupe::backup {
 
+namespace {
+
+constexpr std::string_view previous_epoch_line = "\nafter epoch ";
+
+}  // namespace
+
 bool diverge(const lineage& one, const lineage& other) {
   if (one.history.id == 0 || other.history.id == 0 || one.history.id == other.history.id) return false;
   return one.mark != other.mark ||
@@ -32,9 +38,20 @@ std::string history_id_text(const zab::history_identity& history) {
   return history.id == 0 ? "unknown" : to_hex_digits(history.id, 16);
 }
 
-std::string to_label(const lineage& of) { return of.history.id == 0 ? "" : of.history.text() + "\n" + of.mark; }
+std::string to_label(const lineage& of, epoch_id previous) {
+  auto label = of.history.id == 0 ? "" : of.history.text() + "\n" + of.mark;
+  if (previous != 0) label.append(previous_epoch_line).append(to_hex_digits(previous));
+  return label;
+}
+
+epoch_id previous_epoch_id(std::string_view label) {
+  const auto line = label.find(previous_epoch_line);
+  if (line == std::string_view::npos) return 0;
+  return static_cast<epoch_id>(parse_hex_digits(label.substr(line + previous_epoch_line.size())).value_or(0));
+}
 
 lineage parse_label(std::string_view label) {
+  label = label.substr(0, label.find(previous_epoch_line));
   if (label.empty()) return {};
   const auto end = label.find('\n');
   const auto history = zab::parse_history_identity(label.substr(0, end));

@@ -27,8 +27,11 @@ zab::history_identity repository_ancestor(std::uint64_t repository_id);
 zab::history_identity parent_identity(const manifest&, std::uint64_t repository_id = 0);
 std::string history_id_text(const zab::history_identity&);
 
-/// The label of a log file: the identity, a newline, and the mark. Empty if the id is unknown.
-std::string to_label(const lineage&);
+/// The label of a log file has these lines: the identity, the mark, and, if the file begins an epoch, the epoch id of the transaction
+/// before the file. Empty if no id is known.
+std::string to_label(const lineage&, epoch_id previous);
+/// 0 if the label has none.
+epoch_id previous_epoch_id(std::string_view label);
 /// Throws std::runtime_error if the label is malformed.
 lineage parse_label(std::string_view);
 /// Throws std::runtime_error if a log file with this label must not be applied to the base backup.

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <limits>
 
+#include "persistence/backup/ownership/comparison.hpp"
 #include "persistence/backup/repository/restoring.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
@@ -81,7 +82,12 @@ void require_backups_of(const node_files& node, zxid_t committed, const store& r
   const auto own = node_log(node).lineage_at(committed);
   if (diverge(lineage_of(newest), own) && !own.history.descends_from(newest.history.id))
     refuse("their histories are " + history_id_text(newest.history) + " and " + history_id_text(own.history));
-  // Earlier releases record no id, and a copied data directory keeps its id.
+  if (same_timeline(lineage_of(newest), own)) {
+    const auto known_committed = node_log(node).last_committed(committed);
+    const auto found = compare_with_archive(read_history(node, known_committed), repository, all).found;
+    if (conflicts(found)) refuse("their transaction logs differ");
+    if (found != zab::relation::unknown) return;
+  }
   const auto end = all.end_of(newest);
   const auto logged = node_log(node).record_at(end);
   if (!logged || !repository.can_read(newest)) return;

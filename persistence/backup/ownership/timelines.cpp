@@ -10,19 +10,39 @@ namespace troupe::backup {
 
 namespace {
 
-std::string timeline_name_of(const manifest& base) { return base.timeline.empty() ? "original" : base.timeline; }
+std::string timeline_name_of(const manifest& base) {
+  auto name = series_prefix(series_of(base.name)) + base.timeline;
+  if (name.empty()) return "original";
+  if (base.timeline.empty()) name.pop_back();
+  return name;
+}
 
 }  // namespace
 
 std::vector<timeline_summary> timelines_of(const contents& all) {
   std::vector<timeline_summary> found;
-  for (const auto& base : all.bases) {
-    const auto name = timeline_name_of(base);
-    if (found.empty() || found.back().name != name) found.push_back({name, base.checkpoint, 0});
-    found.back().first = std::min(found.back().first, base.checkpoint);
-    found.back().last = std::max(found.back().last, all.end_of(base));
-  }
+  for (const auto& series : all.each_series())
+    for (const auto& base : series.bases) {
+      const auto name = timeline_name_of(base);
+      if (found.empty() || found.back().name != name) found.push_back({name, base.checkpoint, 0});
+      found.back().first = std::min(found.back().first, base.checkpoint);
+      found.back().last = std::max(found.back().last, series.end_of(base));
+    }
   return found;
+}
+
+std::string other_series_hint(const contents& all, const moment& when) {
+  std::string hint;
+  for (const auto& other : all.each_series())
+    if (const auto base = choose(other, when); base && other.series != all.series)
+      hint = ". The history has forked, and `troupe restore --timeline=" + timeline_name_of(*base) +
+             "` reads the other branch";
+  return hint;
+}
+
+series_id series_of_timeline(const contents& all, const std::string& timeline) {
+  const auto found = std::ranges::find(all.other_bases, timeline, timeline_name_of);
+  return found == all.other_bases.end() ? all.series : series_of(found->name);
 }
 
 manifest base_on_timeline(const contents& all, const std::string& timeline, const moment& when) {

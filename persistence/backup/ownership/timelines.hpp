@@ -10,11 +10,17 @@
 namespace troupe::backup {
 
 struct timeline_summary {
-  std::string name;  ///< the mark of the restore or recovery that began the timeline, or "original"
+  std::string name;  ///< the series and the mark of the restore or recovery, or "original" if it has neither
   zxid_t first = 0, last = 0;
 };
 /// Oldest first.
 std::vector<timeline_summary> timelines_of(const contents&);
+
+/// Names the timeline of another series that reaches the moment, for the end of an error; empty if there is none. Only the operator
+/// can choose it, because the same zxid or time means another tree there.
+std::string other_series_hint(const contents&, const moment&);
+/// The series of the timeline with this name; that of the listing if there is no such timeline.
+series_id series_of_timeline(const contents&, const std::string& timeline);
 
 /// The newest base backup of the timeline that reaches the moment. Throws invalid_request or archive_gap.
 manifest base_on_timeline(const contents&, const std::string& timeline, const moment&);

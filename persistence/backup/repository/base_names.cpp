@@ -22,8 +22,8 @@ bool has_form(std::string_view name, std::string_view form) {
 }
 
 std::uint64_t generation_of(const manifest* base) {
-  if (base == nullptr || base->name.size() == plain_form.size()) return 0;
-  return parse_hex_digits(base->name.substr(plain_form.size() + 1, generation_digits)).value();
+  if (base == nullptr || base->name == plain_name_of(base->name)) return 0;
+  return parse_hex_digits(without_series(base->name).substr(plain_form.size() + 1, generation_digits)).value();
 }
 
 }  // namespace
@@ -31,10 +31,20 @@ std::uint64_t generation_of(const manifest* base) {
 bool is_backup_name(std::string_view file, std::string_view extension) {
   if (!file.ends_with(extension)) return false;
   file.remove_suffix(extension.size());
+  file = without_series(file);
   return has_form(file, plain_form) || has_form(file, suffixed_form);
 }
 
-std::string_view plain_name_of(std::string_view name) { return name.substr(0, plain_form.size()); }
+std::string_view plain_name_of(std::string_view name) {
+  return name.substr(0, series_prefix(series_of(name)).size() + plain_form.size());
+}
+
+series_id current_series(const std::vector<std::string>& names) {
+  series_id current = 0;
+  for (const auto& name : names)
+    if (is_backup_name(name, ".json")) current = std::max(current, series_of(name));
+  return current;
+}
 
 bool is_hidden_after_rollback(const manifest& base) {
   constexpr level_t suffixes_since = 6;

@@ -13,8 +13,10 @@ namespace troupe::backup {
 /// Anybody may have put other files into the repository, and a name ends up in the operator's shell commands, so only names of
 /// exactly these forms are ever read or removed.
 bool is_backup_name(std::string_view file, std::string_view extension);
-/// The EPOCH-ZXID with which the name of a backup, of its files or of a claim begins.
+/// The series and the EPOCH-ZXID with which the name of a backup, of its files or of a claim begins.
 std::string_view plain_name_of(std::string_view name);
+/// The latest series that has a manifest, even a corrupted one.
+series_id current_series(const std::vector<std::string>& names);
 /// True if the backup has a suffix, although its ensemble can still roll back to a release that ignores such names.
 bool is_hidden_after_rollback(const manifest&);
 /// The newest backup with this plain name, or null.

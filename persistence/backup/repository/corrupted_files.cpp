@@ -58,7 +58,8 @@ void clear_corruption_marks(store& repository, const contents& all, const manife
 }
 
 contents without_marked_files(contents all) {
-  std::erase_if(all.bases, [&](const manifest& base) { return all.corrupted.contains(base.file_name()); });
+  for (auto* bases : {&all.bases, &all.other_bases})
+    std::erase_if(*bases, [&](const manifest& base) { return all.corrupted.contains(base.file_name()); });
   std::erase_if(all.log, [&](const log_piece& file) { return all.corrupted.contains(file.name()); });
   return all;
 }

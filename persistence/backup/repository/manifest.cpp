@@ -7,6 +7,7 @@
 
 #include "base/hex.hpp"
 #include "base/nesting.hpp"
+#include "cluster/members/history_relation.hpp"
 #include "cluster/tree/compact_row.hpp"
 #include "persistence/backup/repository/sha256.hpp"
 #include "persistence/store/log_store.hpp"
@@ -46,16 +47,18 @@ std::string manifest_checksum(nlohmann::json fields) {
 }  // namespace
 
 std::string log_piece::name() const {
-  return to_hex_digits(static_cast<std::uint64_t>(after), number_digits) + "-" +
+  return series_prefix(series) + to_hex_digits(static_cast<std::uint64_t>(after), number_digits) + "-" +
          to_hex_digits(static_cast<std::uint64_t>(last), number_digits) + ".log";
 }
 
 std::optional<log_piece> parse_log_name(std::string_view file) {
   constexpr std::size_t length = 16 + 1 + 16 + 4;
+  const auto series = series_of(file);
+  file = without_series(file);
   if (file.size() != length || file[16] != '-' || !file.ends_with(".log")) return {};
   try {
     const log_piece out{static_cast<zxid_t>(hexadecimal_in(file.substr(0, 16))),
-                        static_cast<zxid_t>(hexadecimal_in(file.substr(17, 16)))};
+                        static_cast<zxid_t>(hexadecimal_in(file.substr(17, 16))), series};
     return out.after >= 0 && out.after < out.last ? std::optional(out) : std::nullopt;
   } catch (const std::runtime_error&) {
     return {};
@@ -104,6 +107,7 @@ std::string to_json(const manifest& m) {
   if (!m.timeline.empty()) out["timeline"] = m.timeline;
   if (m.history.id != 0) out["history"] = m.history.text();
   if (m.instance != 0) out["instance"] = to_hex_digits(m.instance, number_digits);
+  if (!m.epochs.empty()) out["epochs"] = zab::epochs_text(m.epochs);
   out["checksum"] = manifest_checksum(nlohmann::json::parse(out.dump()));
   return out.dump(2) + "\n";
 }
@@ -141,6 +145,9 @@ manifest parse_manifest(std::string_view text) {
       m.history = *history;
     }
     if (in.contains("instance")) m.instance = hexadecimal_in(in.at("instance").get<std::string>());
+    const auto epochs = zab::parse_epochs(in.value("epochs", ""));
+    if (!epochs) throw std::runtime_error("its 'epochs' is malformed");
+    m.epochs = *epochs;
     m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {

@@ -10,6 +10,8 @@
 
 #include <stdexcept>
 #include "cluster/members/history_identity.hpp"
+#include "persistence/backup/repository/series.hpp"
+#include "schema/epoch_chain.hpp"
 #include "schema/ids.hpp"
 #include "schema/levels.hpp"
 
@@ -32,7 +34,8 @@ struct manifest {
   /// The mark of the restore or recovery that founded the ensemble (ensemble_mark.hpp); empty: there was none.
   std::string timeline{};
   zab::history_identity history{};
-  std::uint64_t instance = 0;  ///< of the data directory that was backed up; 0: not known
+  std::uint64_t instance = 0;  ///< of the data directory that was backed up; only in a backup without a history id
+  epoch_chain epochs{};        ///< up to `last`; empty below feature level 7
 
   std::string file_name() const { return name + ".backup"; }
 };
@@ -64,13 +67,14 @@ std::optional<proof> parse_proof(std::string_view json);
 /// A file of the log.
 struct log_piece {
   zxid_t after = 0, last = 0;
+  series_id series = 0;
   std::string name() const;
   bool operator==(const log_piece&) const = default;
 };
 /// Nothing: it is the name of something else.
 std::optional<log_piece> parse_log_name(std::string_view file);
 
-/// The pieces that lead on from a zxid, in their order. Others, of a history that was left by a restoration, do not.
+/// The pieces of one series that lead on from a zxid, in their order. Others, of a history that was left by a restoration, do not.
 std::vector<log_piece> pieces_after(zxid_t, std::vector<log_piece>);
 
 }  // namespace troupe::backup

@@ -6,6 +6,7 @@
 
 #include "base/hand_over.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
+#include "persistence/backup/repository/log_junction.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
 
 namespace troupe::backup {
@@ -73,10 +74,13 @@ class restoration {
     persistence::hand_over<unpacked>(much && copy != nullptr, build, [&](const unpacked& next) { rows.add(next); });
     rows.finish();
   }
-  void read_log(container_reader& parts, const manifest& base, zxid_t last) {
-    last_listed_ = last;
+  void read_log(container_reader& parts, const manifest& base, const log_piece& file) {
+    last_listed_ = file.last;
+    junction_.reset();
+    if (!done_) junction_.emplace(to_, file);
     for (auto next = parts.next(); next; next = parts.next()) add_records(next->second);
     require_log_of(base, parts.label());
+    if (junction_) junction_->finish(parts.label());
   }
   const time_limit& limit() const { return limit_; }
   bool done() const { return done_; }
@@ -106,6 +110,7 @@ class restoration {
   void add_records(std::string_view records) {
     if (done_ && !when_.time_ms) return;
     for_each_record(records, [&](const log_record& r) {
+      if (junction_) junction_->add(r);
       if (r.zxid <= to_.tree().zxid() || r.zxid > last_listed_) return;
       done_ = done_ || is_later(r, when_);
       if (done_) limit_.add_left_out(r);
@@ -120,25 +125,10 @@ class restoration {
   const moment& when_;
   time_limit limit_{when_.zxid ? std::nullopt : when_.time_ms};
   zxid_t last_listed_ = INT64_MAX;  ///< a merged file may go beyond the listing
+  std::optional<log_junction> junction_;
   std::size_t records_ = 0;
   bool rows_ended_ = false, done_ = false;
 };
-
-/// The worker may have merged the file into a larger one since the listing.
-void read_or_merged(const store& from, const log_piece& piece, const std::function<void(container_reader&)>& read) {
-  try {
-    from.open(piece).read(read, no_progress);
-  } catch (const storage_error&) {
-    const auto names = from.file_names();
-    if (std::ranges::find(names, piece.name()) != names.end()) throw;
-    for (const auto& name : names) {
-      const auto merged = parse_log_name(name);
-      if (merged && merged->after <= piece.after && merged->last >= piece.last)
-        return from.open(*merged).read(read, no_progress);
-    }
-    throw;
-  }
-}
 
 std::string hint_of(const manifest& m, zxid_t good) {
   return "; the state before this file can be restored: --backup=" + m.name + " --to-zxid=" + zxid_text(good);
@@ -175,6 +165,21 @@ const manifest* base_before(const store& from, const contents& all, const manife
 }
 
 }  // namespace
+
+void read_or_merged(const store& from, const log_piece& piece, const std::function<void(container_reader&)>& read) {
+  try {
+    from.open(piece).read(read, no_progress);
+  } catch (const storage_error&) {
+    const auto names = from.file_names();
+    if (std::ranges::find(names, piece.name()) != names.end()) throw;
+    for (const auto& name : names) {
+      const auto merged = parse_log_name(name);
+      if (merged && merged->series == piece.series && merged->after <= piece.after && merged->last >= piece.last)
+        return from.open(*merged).read(read, no_progress);
+    }
+    throw;
+  }
+}
 
 std::optional<manifest> choose(const contents& all, const moment& when) {
   const auto found =
@@ -218,7 +223,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     const bool only_for_times = to.done();
     const auto good = out->tree().zxid();
     try {
-      read_or_merged(from, piece, [&](container_reader& parts) { to.read_log(parts, m, piece.last); });
+      read_or_merged(from, piece, [&](container_reader& parts) { to.read_log(parts, m, piece); });
     } catch (const damaged_file& e) {
       if (only_for_times) break;  // Nothing after this file could be restored.
       throw damaged_file(e.what() + hint_of(m, good));

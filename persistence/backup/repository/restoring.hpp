@@ -27,6 +27,9 @@ struct moment {
   tree::tree_sum digest{};                ///< the restore fails if its tree has another digest at that zxid
 };
 
+/// Reads a log file, or the larger one into which the worker has merged it since the listing.
+void read_or_merged(const store&, const log_piece&, const std::function<void(container_reader&)>&);
+
 /// The newest base backup from which the moment can be reached; nothing if there is none.
 std::optional<manifest> choose(const contents&, const moment&);
 

@@ -93,7 +93,57 @@ std::vector<std::string> orphaned_manifests(const std::vector<std::string>& name
   return found;
 }
 
+std::vector<log_piece> unneeded_log(const contents& all, const std::vector<manifest>& expired) {
+  // A manifest that could not be fetched may belong to an intact backup, which still needs its log. Without a certain answer,
+  // the log waits for the next pruning.
+  if (all.bases.empty() || !all.unreadable.empty()) return {};
+  std::map<series_id, zxid_t> needed_after{{all.series, all.bases.back().last}};
+  for (const auto& base : all.every_base()) {
+    if (std::ranges::count(expired, base.name, &manifest::name) != 0) continue;
+    auto& first = needed_after.try_emplace(series_of(base.name), base.last).first->second;
+    first = std::min(first, base.last);
+  }
+  auto files = all.other_log;
+  files.insert(files.end(), all.log.begin(), all.log.end());
+  std::erase_if(files, [&](const log_piece& piece) {
+    const auto needed = needed_after.find(piece.series);
+    // The first base backup of a later series may be in progress.
+    return needed == needed_after.end() ? piece.series > all.series : piece.last > needed->second;
+  });
+  return files;
+}
+
 }  // namespace
+
+contents contents::of_series(series_id wanted) const {
+  auto seen = *this;
+  seen.series = wanted;
+  seen.bases.clear();
+  seen.other_bases.clear();
+  for (auto& base : every_base()) {
+    auto& list = series_of(base.name) == wanted ? seen.bases : seen.other_bases;
+    list.push_back(std::move(base));
+  }
+  seen.log.clear();
+  seen.other_log.clear();
+  for (const auto* files : {&log, &other_log})
+    for (const auto& piece : *files) (piece.series == wanted ? seen.log : seen.other_log).push_back(piece);
+  return seen;
+}
+
+std::vector<contents> contents::each_series() const {
+  std::vector<contents> found;
+  for (const auto& base : every_base())
+    if (found.empty() || found.back().series != series_of(base.name)) found.push_back(of_series(series_of(base.name)));
+  return found;
+}
+
+std::vector<manifest> contents::every_base() const {
+  auto found = other_bases;
+  found.insert(found.end(), bases.begin(), bases.end());
+  std::ranges::stable_sort(found, {}, [](const manifest& base) { return series_of(base.name); });
+  return found;
+}
 
 zxid_t contents::end_of(const manifest& m) const {
   const auto behind = pieces_after(m.last, log);
@@ -257,6 +307,7 @@ contents store::list_readable() {
 contents store::read_manifests(const std::vector<std::string>& names) {
   contents out;
   const std::set<std::string> there(names.begin(), names.end());
+  out.series = current_series(names);
   out.has_id = there.contains(repository_id_name);
   out.has_proof = there.contains(proof_name);
   for (const auto& name : there) {
@@ -264,7 +315,8 @@ contents store::read_manifests(const std::vector<std::string>& names) {
       const auto marked = name.substr(0, name.rfind('.'));
       if (is_repository_file(marked)) out.corrupted.insert(marked);
     }
-    if (const auto piece = parse_log_name(name)) out.log.push_back(*piece);
+    if (const auto piece = parse_log_name(name))
+      (piece->series == out.series ? out.log : out.other_log).push_back(*piece);
     if (is_backup_name(name, ".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
       out.unfinished.push_back(name);
     if (is_backup_name(name, ".claim")) out.claims.push_back(name);
@@ -278,7 +330,7 @@ contents store::read_manifests(const std::vector<std::string>& names) {
       }
       if (!there.contains(at->second.file_name()))
         throw std::runtime_error(at->second.file_name() + " is missing, so this backup cannot be restored");
-      out.bases.push_back(at->second);
+      (series_of(name) == out.series ? out.bases : out.other_bases).push_back(at->second);
     } catch (const storage_error& e) {
       out.problems.emplace_back(e.what());
       out.unreadable[name] = out.problems.back();
@@ -293,7 +345,7 @@ contents store::read_manifests(const std::vector<std::string>& names) {
 }
 
 store::prepared_base store::prepare_base(const node_files& node, zxid_t committed, std::int64_t now_ms,
-                                         const progress& told) {
+                                         const progress& told, series_id series) {
   target_->remove_unfinished();
   auto file = std::make_shared<making>(
       *this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
@@ -302,6 +354,7 @@ store::prepared_base store::prepare_base(const node_files& node, zxid_t committe
     told(done, total);
   });
   file->finish();
+  m.name.insert(0, series_prefix(series));
   m.bytes = file->bytes();
   m.sha256 = file->sum();
   m.key = key_id();
@@ -355,7 +408,8 @@ manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_
   return base.described;
 }
 
-log_piece store::add_log(zxid_t after, const log_records& records, const lineage& of) {
+log_piece store::add_log(zxid_t after, const log_records& records, const lineage& of, epoch_id previous,
+                         series_id series) {
   making file(*this, persistence::new_file::small_flushes);
   std::string part;
   for (const auto& r : records) {
@@ -365,8 +419,8 @@ log_piece store::add_log(zxid_t after, const log_records& records, const lineage
     part.clear();
   }
   if (!part.empty()) file.parts().add(part::records, part);
-  file.finish(to_label(of));
-  const log_piece out{after, records.back().zxid};
+  file.finish(to_label(of, previous));
+  const log_piece out{after, records.back().zxid, series};
   file.put(out.name());
   return out;
 }
@@ -374,6 +428,7 @@ log_piece store::add_log(zxid_t after, const log_records& records, const lineage
 log_piece store::merge(const std::vector<log_piece>& all) {
   making file(*this, persistence::new_file::small_flushes);
   lineage merged;
+  epoch_id previous = 0;
   for (const auto& piece : all)
     open(piece).read(
         [&](container_reader& parts) {
@@ -381,10 +436,11 @@ log_piece store::merge(const std::vector<log_piece>& all) {
           const auto own = parse_label(parts.label());
           if (diverge(merged, own)) throw std::runtime_error("the file is of another ensemble than the log before it");
           if (own.history.id != 0) merged = own;
+          if (piece == all.front()) previous = previous_epoch_id(parts.label());
         },
         no_progress);
-  file.finish(to_label(merged));
-  const log_piece out{all.front().after, all.back().last};
+  file.finish(to_label(merged, previous));
+  const log_piece out{all.front().after, all.back().last, all.back().series};
   file.put(out.name());
   for (const auto& piece : all) remove(piece);
   return out;
@@ -454,13 +510,6 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
                                    std::int64_t period_ms) {
   const auto all = list();
   auto old = expired_bases(all, {keep, younger_than_ms, period_ms}, now_ms);
-  zxid_t needed = all.bases.empty() ? 0 : all.bases.back().last;
-  for (const auto& m : all.bases)
-    if (std::none_of(old.begin(), old.end(), [&](const auto& o) { return o.name == m.name; }))
-      needed = std::min(needed, m.last);
-  // A manifest that could not be fetched may belong to an intact backup, which still needs its log. Without a certain answer,
-  // the log waits for the next pruning.
-  if (!all.unreadable.empty()) needed = 0;
   for (const auto& m : old) {
     remove_file(described_by(m));  // first: without it there is no backup
     remove_file(m.file_name());
@@ -468,8 +517,7 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
   }
   if (!old.empty() && !all.problems.empty())
     for (const auto& name : orphaned_manifests(file_names(), old.back())) remove_file(name);
-  for (const auto& piece : all.log)
-    if (piece.last <= needed) remove(piece);
+  for (const auto& piece : unneeded_log(all, old)) remove(piece);
   // One that stands behind the newest may be on its way.
   for (const auto& name : all.unfinished) {
     if (all.bases.empty() || name >= all.bases.back().name) continue;

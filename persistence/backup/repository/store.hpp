@@ -31,6 +31,7 @@ class throttle {
   virtual void pause() = 0;
 };
 
+/// A listing, as seen from one series (series.hpp): at first the current one.
 struct contents {
   std::vector<manifest> bases;          ///< oldest first
   std::vector<log_piece> log;           ///< in no order
@@ -42,6 +43,15 @@ struct contents {
   std::set<std::string> corrupted;  ///< the names of files that are marked so (corrupted_files.hpp)
   bool has_id = false;
   bool has_proof = false;
+  series_id series = 0;  ///< of `bases` and `log`
+  std::vector<manifest> other_bases;
+  std::vector<log_piece> other_log;
+
+  contents of_series(series_id) const;
+  /// One listing for each series that has a base backup, oldest first.
+  std::vector<contents> each_series() const;
+  /// Of all series, oldest first.
+  std::vector<manifest> every_base() const;
   /// The last transaction that can be restored from a base backup.
   zxid_t end_of(const manifest&) const;
   /// The last transaction in any base backup or log file, even after a gap.
@@ -91,15 +101,15 @@ class store {
     std::string claim{};
   };
   /// The three steps of a base backup, which counts only after the last. Transactions after `committed` are left out.
-  prepared_base prepare_base(const node_files&, zxid_t committed, std::int64_t now_ms, const progress&);
+  prepared_base prepare_base(const node_files&, zxid_t committed, std::int64_t now_ms, const progress&, series_id = 0);
   /// `replace`: an existing backup of the same transaction does not stand in for this one. May change the backup's name.
   void upload_base(prepared_base&, const contents&, bool replace);
   void publish_base(const prepared_base&);
   /// All three steps, without a check of who owns the repository.
   manifest take(const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress);
 
-  /// Records that follow on `after`.
-  log_piece add_log(zxid_t after, const log_records&, const lineage&);
+  /// Records that follow on `after`, whose epoch id is `previous` (0: not known).
+  log_piece add_log(zxid_t after, const log_records&, const lineage&, epoch_id previous = 0, series_id = 0);
   /// One file in the place of several, which follow on each other.
   log_piece merge(const std::vector<log_piece>&);
   saved_file open(const manifest&) const;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/hand_over.hpp"
+#include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/checkpoint/state_sum.hpp"
 #include "persistence/directory/data_directory.hpp"
@@ -33,6 +34,7 @@ struct rows_part {
 struct all_rows {
   persistence::state_sum sum;
   level_t level = first_level;
+  epoch_chain epochs;
 };
 
 /// Every row, in parts.
@@ -50,6 +52,8 @@ all_rows read_rows(persistence::lmdb_state& state, std::size_t bytes_each, const
     entries.push_back(row);
     all.sum.add(row.where, row.key, row.stored);
     all.level = persistence::level_in(row).value_or(all.level);
+    if (row.where == tree::table::meta && row.key == tree::epochs_key)
+      all.epochs = tree::epochs_in_row(row.stored.substr(persistence::sealed_header_bytes), state.zxid());
     bytes += row.stored.size() + 24;
     if (bytes >= bytes_each) flush();
   };
@@ -69,6 +73,7 @@ std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxi
     append_record(parts.back(), r);
     m.last = r.zxid;
     ++m.records;
+    if (const auto id = zab::epoch_id_of(r); id != 0) m.epochs.append(r.zxid, id);
     newest = r;
     return true;
   });
@@ -110,6 +115,8 @@ void copy_data(const node_files& node, zxid_t committed, container_writer& to, m
   m.digest = all.sum.hash;
   m.level = all.level;
   begin(state.zxid());
+  for (const auto& of_log : m.epochs.spans()) all.epochs.append(of_log);
+  m.epochs = std::move(all.epochs);
   for (const auto& records : *log) add(part::records, records);
 }
 
@@ -134,9 +141,9 @@ manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms
   m.source = persistence::describe_owner(data, *node.on);
   m.ensemble = ensemble_in(m.source);
   m.timeline = persistence::read_mark(data, *node.on);
-  m.instance = persistence::read_instance(data, *node.on);
   m.taken_ms = now_ms;
   copy_data(node, committed, to, m, told);
+  if (m.history.id == 0) m.instance = persistence::read_instance(data, *node.on);
   if (m.last == 0)
     throw storage_error(data.string() + ": there is nothing to back up: no transaction was ever written");
   if (m.checkpoint_ms == 0) m.checkpoint_ms = m.taken_ms;

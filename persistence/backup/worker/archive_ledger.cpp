@@ -41,6 +41,7 @@ void archive_ledger::set_time(std::int64_t now_ms) {
 void archive_ledger::on_order(const work_order& order) {
   constexpr std::size_t max_digests = 256;
   now_.committed = order.committed;
+  if (state_.lease_token == 0) state_.lease_token = order.known.lease_token;
   while (digests_.size() > 1 && digests_[1].zxid <= state_.archived) digests_.pop_front();
   if (order.digest.zxid == 0) return;
   while (!digests_.empty() && (digests_.back().zxid >= order.digest.zxid || digests_.size() == max_digests))
@@ -73,7 +74,9 @@ std::vector<std::string> archive_ledger::on_listed(const listing_check::result& 
   }
   state_.repository_id = check.repository_id;
   state_.location = location;
-  const auto archived_before = state_.archived;
+  if (may_write) state_.lease_token = check.lease_token;
+  state_.rival = {};
+  const auto archived_before = check.listing.series > series_of(state_.base_name) ? 0 : state_.archived;
   plan_from_listing(check);
   adopt_test(check.last_test);
   if (!may_write) return {};
@@ -106,7 +109,7 @@ void archive_ledger::plan_from_listing(const listing_check::result& check) {
   // A backup that a faster clock has dated ages from when it was first seen. Otherwise each listing would postpone its replacement.
   now_.base_ms = base != nullptr ? std::min(base->taken_ms, now_.base_ms) : 0;
   now_.base_wanted = base != nullptr && !check.can_read_newest;
-  const auto id = writer_.history.id;
+  const auto id = writer_.origin.history.id;
   now_.base_outdated = base != nullptr && (base->key != check.key_id || (id != 0 && base->history.id != id));
   now_.kept = base != nullptr ? end_of_archived_log(listing_) : 0;
   if (base == nullptr) now_.proven_ms = 0;

@@ -18,6 +18,7 @@ class archive_ledger {
   void on_order(const work_order&);
   /// Returns the losses that the listing shows.
   std::vector<std::string> on_listed(const listing_check::result&, std::uint32_t location, bool may_write);
+  void on_lease_read(const rival_lease& rival) { state_.rival = rival; }
   void on_unavailable() { state_.unavailable = true; }
   /// Another node has archived more than this stopped node has committed.
   void on_overtaken(zxid_t archived) { state_.archived = archived; }
@@ -32,8 +33,7 @@ class archive_ledger {
   archive_state state() const;
   const situation& now() const { return now_; }
   const contents& listing() const { return listing_; }
-  const lineage& writer() const { return writer_; }
-  bool starts_timeline() const { return starts_timeline_; }
+  const node_history& writer() const { return writer_; }
   /// The ensemble's digest at the latest transaction that the newest backup reaches. Nothing: more log has to be archived first.
   std::optional<tree::tree_sum> digest_to_compare() const;
 
@@ -49,7 +49,7 @@ class archive_ledger {
   archive_state state_;  ///< but for the fields that `state` takes from `now_`
   contents listing_;
   std::size_t files_before_base_ = 0;  ///< in `listing_.log` when the last base backup began
-  lineage writer_;
+  node_history writer_;
   bool starts_timeline_ = false;   ///< the newest base backup in `listing_` is from before a restore or recovery
   std::int64_t log_end_ms_ = 0;    ///< the time of the last transaction that this worker has archived
   std::int64_t requested_ms_ = 0;  ///< the last proof::failed_ms that has led to a restore test

@@ -13,7 +13,7 @@ bool log_archiving::step(task_host& host) {
     return records_.empty();
   }
   require_repository_id(host.repository(), request_.repository_id);
-  result_.file = host.repository().add_log(request_.after, records_, lineage_);
+  result_.file = host.repository().add_log(request_.after, records_, lineage_, previous_epoch_id_, request_.series);
   result_.transactions = records_.size();
   result_.last_ms = time_of(records_.back());
   return true;
@@ -34,6 +34,8 @@ void log_archiving::read(task_host& host) {
   });
   result_.more_waits = result_.bytes >= limit && records_.back().zxid < request_.committed;
   lineage_ = source.lineage_at(request_.committed);
+  if (records_.empty() || epoch_of(records_.front().zxid) == epoch_of(request_.after)) return;
+  if (const auto previous = source.record_at(request_.after)) previous_epoch_id_ = zab::epoch_id_of(*previous);
 }
 
 bool log_merge::step(task_host& host) {

@@ -14,6 +14,7 @@ class log_archiving final : public task {
     zxid_t after = 0;
     zxid_t committed = 0;
     std::size_t max_bytes = 0;
+    series_id series = 0;
   };
   struct result {
     std::optional<log_piece> file{};  ///< nothing: the node's log has no such transaction
@@ -34,6 +35,7 @@ class log_archiving final : public task {
   request request_;
   log_records records_;
   lineage lineage_;
+  epoch_id previous_epoch_id_ = 0;
   result result_;
 };
 

@@ -34,17 +34,13 @@ bool base_backup::step(task_host& host) {
 void base_backup::copy(task_host& host) {
   result_.begun_ms = host.now_ms();
   const auto check_space = [&](std::uint64_t, std::uint64_t) { require_disk_space(host, 0, "a backup"); };
-  prepared_ = host.repository().prepare_base(request_.node, request_.committed, result_.begun_ms, check_space);
-  const auto& before = request_.admitted;
-  if (request_.starts_timeline && prepared_.described.last <= before.end_of(before.bases.back()))
-    throw persistence::storage_error("the first transaction of the new timeline is not on this node's disk yet");
+  prepared_ = host.repository().prepare_base(request_.node, request_.committed, result_.begun_ms, check_space,
+                                             request_.admitted.series);
 }
 
 contents base_backup::list_own_repository(store& repository) const {
   repository.forget_manifests();
-  auto all = repository.list();
-  require_no_new_owner(request_.admitted, all, request_.writer);
-  return all;
+  return list_as_owner(repository, request_.admitted, request_.writer);
 }
 
 bool pruning::step(task_host& host) {

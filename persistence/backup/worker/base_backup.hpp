@@ -2,6 +2,7 @@
 /// The tasks that add and remove base backups.
 
 #include "persistence/backup/operations/maintenance.hpp"
+#include "persistence/backup/ownership/comparison.hpp"
 #include "persistence/backup/worker/task.hpp"
 
 namespace troupe::backup {
@@ -14,8 +15,7 @@ class base_backup final : public task {
     std::uint64_t repository_id = 0;
     zxid_t committed = 0;
     contents admitted{};  ///< the listing by which the node was admitted
-    lineage writer{};
-    bool starts_timeline = false;
+    node_history writer{};
     bool replace = false;  ///< a backup of the same name has failed its restore test
   };
   struct result {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/hex.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
 
@@ -12,14 +13,15 @@ namespace troupe::backup {
 
 namespace {
 
-constexpr auto lease_copy_name = "foreign-lease";
 constexpr std::int64_t shortest_renewal_interval_ms = 1000;
 constexpr std::int64_t longest_renewal_interval_ms = 10'000;
 
 struct lease_record {
   std::string timeline;
-  std::int64_t written_ms = 0;  ///< in a node's copy: when the node made the copy
+  std::int64_t written_ms = 0;
   std::int64_t expires_ms = 0;
+  std::uint64_t token = 0;  ///< 0: written by release 0.4 or earlier, or by a take-over
+  series_id series = 0;
 };
 
 std::string lease_text(const lease_record& lease) {
@@ -27,6 +29,8 @@ std::string lease_text(const lease_record& lease) {
   out["timeline"] = lease.timeline;
   out["written"] = lease.written_ms;
   out["expires"] = lease.expires_ms;
+  if (lease.token != 0) out["token"] = to_hex_digits(lease.token);
+  if (lease.series != 0) out["series"] = lease.series;
   return out.dump(2) + "\n";
 }
 
@@ -34,18 +38,21 @@ std::optional<lease_record> parse_lease(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
     return lease_record{in.at("timeline").get<std::string>(), in.at("written").get<std::int64_t>(),
-                        in.at("expires").get<std::int64_t>()};
+                        in.at("expires").get<std::int64_t>(), parse_hex_digits(in.value("token", "")).value_or(0),
+                        in.value("series", series_id{0})};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
 }
 
-std::optional<lease_record> read_lease_copy(const node_files& node) {
-  constexpr std::size_t longest_copy = 1024;
-  const auto file = node.on->open(node.data / lease_copy_name, persistence::medium::mode::read);
-  if (!file) return std::nullopt;
-  // A corrupted copy differs from every lease, so a drill stays refused.
-  return parse_lease(file->read_at(longest_copy, 0)).value_or(lease_record{});
+bool is_foreign(const std::optional<lease_record>& lease, const lease_claim& claim, std::uint64_t own_token) {
+  // A `put` command may be writing the file right now, so only a former holder may disregard an unreadable lease.
+  if (!lease) return !claim.continues || own_token == 0;
+  // Machines that the ensemble has left may still know its token.
+  if (claim.forked_from && lease->series <= *claim.forked_from) return true;
+  if (lease->token != 0 && lease->token == own_token) return false;
+  // An ensemble that a restore has superseded renews its lease until its next listing check.
+  return !claim.continues || (lease->token != 0 && lease->timeline == claim.timeline);
 }
 
 }  // namespace
@@ -63,7 +70,7 @@ bool lease_renewal::step(task_host& host) {
   if (repository_id_ != 0) require_repository_id(host.repository(), repository_id_);
   const auto timeline = persistence::read_mark(node_.data, *node_.on);
   const auto now_ms = host.now_ms();
-  host.repository().put_text(lease_name, lease_text({timeline, now_ms, now_ms + duration_ms_}));
+  host.repository().put_text(lease_name, lease_text({timeline, now_ms, now_ms + duration_ms_, token_, series_}));
   return true;
 }
 
@@ -71,33 +78,53 @@ void foreign_lease::require_not_renewed() const {
   if (!renewed) return;
   throw backup_error(
       problem_kind::foreign_repository,
-      "the repository belongs to another ensemble, which was still running after this ensemble was restored or "
-      "recovered. For a restore drill, remove the key `backup` or name another repository. To replace the other "
+      "the repository belongs to another ensemble, which was still running after this ensemble was cloned, restored or "
+      "recovered. For a clone or a restore drill, remove the key `backup` or name another repository. To replace the "
+      "other "
       "ensemble, stop it and run `troupe backup now --take-over --config-file=FILE` on a node of this ensemble");
 }
 
-foreign_lease check_foreign_lease(const store& repository, const node_files& node, std::int64_t now_ms,
-                                  persistence::medium* remember, bool refused) {
+lease_claim claim_of(const admission& admitted, const contents& all) {
+  return {admitted.writer.origin.mark, !admitted.new_timeline,
+          admitted.is_fork ? std::optional(all.series) : std::nullopt};
+}
+
+foreign_lease check_foreign_lease(const store& repository, const lease_claim& claim, const archive_state& known,
+                                  std::int64_t now_ms) {
   if (!repository.has(lease_name)) return {};
-  // A `put` command may be writing the file right now, so an unreadable lease counts as a running one.
-  const auto lease = parse_lease(repository.get_text(lease_name)).value_or(lease_record{{}, 0, INT64_MAX});
-  if (!refused && lease.timeline == persistence::read_mark(node.data, *node.on)) return {};
-  const auto copy = read_lease_copy(node);
-  foreign_lease found;
-  found.remembered = copy.has_value();
-  found.renewed = copy && copy->expires_ms != lease.expires_ms;
+  const auto parsed = parse_lease(repository.get_text(lease_name));
+  if (!is_foreign(parsed, claim, known.lease_token)) return {};
+  const auto lease = parsed.value_or(lease_record{{}, 0, INT64_MAX});
+  const auto& first = known.rival;
+  const bool was_seen = first.seen_ms != 0 && first.token == lease.token;
+  const bool has_changed = was_seen && first.expires_ms != lease.expires_ms;
+  // On our own timeline the holder may be a worker of ours that is cut off. Such a worker gives up before its lease expires.
+  foreign_lease found{
+      .exists = true,
+      .renewed = has_changed && (lease.timeline != claim.timeline || lease.written_ms > first.expires_ms)};
   // A lease from a clock that ran ahead must not delay the backups for longer than any lease lasts.
-  const auto unchanged_since_ms = copy && !found.renewed ? std::min(copy->written_ms, now_ms) : now_ms;
+  const auto seen_ms = was_seen ? std::min(first.seen_ms, now_ms) : now_ms;
+  const auto renewed_after_ms = has_changed ? lease_duration_ms(idle_interval_ms) : 0;
+  const auto unchanged_since_ms = found.renewed ? now_ms : std::min(seen_ms + renewed_after_ms, now_ms);
   const bool is_long =
       lease.expires_ms > 0 && lease.expires_ms - lease_duration_ms(idle_interval_ms) == lease.written_ms;
   const auto end_ms =
       std::min(lease.expires_ms,
                unchanged_since_ms + lease_duration_ms(is_long ? idle_interval_ms : longest_renewal_interval_ms));
   found.remaining_ms = std::max(end_ms, now_ms) - now_ms;
-  const bool clock_was_set_back = copy && !found.renewed && copy->written_ms > now_ms;
-  if (remember != nullptr && (!copy || clock_was_set_back) && found.remaining_ms != 0)
-    remember->replace(node.data / lease_copy_name, lease_text({lease.timeline, now_ms, lease.expires_ms}));
+  if (was_seen || found.remaining_ms != 0)
+    found.rival = {lease.token, was_seen ? first.expires_ms : lease.expires_ms, seen_ms};
   return found;
+}
+
+bool needs_lease(const admission& admitted) {
+  const auto& own = admitted.writer.epochs;
+  return admitted.new_timeline ||
+         (own.last_id() != 0 && admitted.archived != 0 && epoch_of(own.last()) > epoch_of(admitted.archived));
+}
+
+void end_foreign_lease(store& repository, const std::string& timeline, std::int64_t now_ms) {
+  repository.put_text(lease_name, lease_text({timeline, now_ms, now_ms}));
 }
 
 }  // namespace troupe::backup

@@ -1,14 +1,16 @@
 #pragma once
-/// The file `lease.json` shows that an ensemble is still using the repository. The lease tells a restore drill, which runs beside the
-/// original ensemble, from a restore that replaces it. Release 0.2 neither writes nor reads the file.
+/// The file `lease.json` shows that an ensemble is still using the repository. The lease tells a clone or a restore drill, which runs
+/// beside the original ensemble, from a rollback, a move or a restore, which replaces it. Release 0.2 neither writes nor reads the file.
 ///
-/// A node of a restored ensemble copies the first running lease that it finds to DATA-DIR/foreign-lease, which is replaced atomically.
-/// Any later renewal differs from that copy, so a drill stays refused even when the original ensemble has an outage.
+/// The lease names its holder by a random token, which the nodes share in their archive state. A copy of a data directory does not
+/// inherit the token (actors/backup/archive_file.hpp), so a clone has to wait until the lease expires. If the lease is renewed instead,
+/// the clone stays refused, even when the original ensemble has an outage.
 ///
 /// The functions throw persistence::storage_error if the repository or the data directory fails.
 
 #include <cstdint>
 
+#include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/worker/task.hpp"
 
 namespace troupe::backup {
@@ -26,30 +28,48 @@ std::int64_t lease_duration_ms(std::int64_t renewal_interval_ms);
 class lease_renewal final : public task {
  public:
   /// `repository_id` is checked first, unless it is 0.
-  lease_renewal(node_files node, std::uint64_t repository_id, std::int64_t duration_ms)
-      : node_(std::move(node)), repository_id_(repository_id), duration_ms_(duration_ms) {}
+  lease_renewal(node_files node, std::uint64_t repository_id, std::uint64_t token, series_id series,
+                std::int64_t duration_ms)
+      : node_(std::move(node)),
+        repository_id_(repository_id),
+        token_(token),
+        series_(series),
+        duration_ms_(duration_ms) {}
 
  private:
   bool step(task_host&) override;
 
   node_files node_;
   std::uint64_t repository_id_;
+  std::uint64_t token_;
+  series_id series_;
   std::int64_t duration_ms_;
 };
 
-/// What a restored or recovered node knows of the ensemble that used the repository before it.
+/// What a writer knows of the ensemble that used the repository before it.
 struct foreign_lease {
+  bool exists = false;
   std::int64_t remaining_ms = 0;  ///< 0: the lease has expired, or there is none
-  bool remembered = false;        ///< the node has a copy of an earlier lease
-  bool renewed = false;           ///< since that copy: both ensembles have run at the same time
+  bool renewed = false;           ///< both ensembles have run at the same time
+  rival_lease rival{};            ///< for archive_state::rival
 
   /// Throws persistence::storage_error, with the remedies, if the lease was renewed.
   void require_not_renewed() const;
 };
 
-/// On the medium `remember`, if given, the node keeps a copy of a running lease unless it has one. `refused`: the node's ensemble cannot have written
-/// the lease, whatever its timeline.
-foreign_lease check_foreign_lease(const store&, const node_files&, std::int64_t now_ms, persistence::medium* remember,
-                                  bool refused = false);
+struct lease_claim {
+  std::string timeline;
+  bool continues = false;  ///< the writer's history is that of the repository
+  std::optional<series_id> forked_from{};
+};
+lease_claim claim_of(const admission&, const contents&);
+
+foreign_lease check_foreign_lease(const store&, const lease_claim&, const archive_state& known, std::int64_t now_ms);
+
+/// For a writer that does not take the lease. Transactions of an epoch that the repository has are its owner's, whoever copies them.
+bool needs_lease(const admission&);
+
+/// After a take-over: replaces the expired lease, which would keep the workers of the new owner refused.
+void end_foreign_lease(store&, const std::string& timeline, std::int64_t now_ms);
 
 }  // namespace troupe::backup

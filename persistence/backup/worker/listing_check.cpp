@@ -48,9 +48,14 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
 
   if (node_log(request_.node).is_replaced()) return finding::must_wait;
   result_.admitted = admit(repository, all, id, {request_.node, request_.committed, known});
-  if (result_.admitted.new_timeline && !lease_has_expired(host)) return finding::must_wait;
-  if (request_.committed < result_.admitted.must_reach) return finding::node_lags;
+  auto& admitted = result_.admitted;
+  if ((request_.may_write || needs_lease(admitted)) && !lease_has_expired(host)) return finding::must_wait;
+  // The files after a gap can only be compared with a node that has got as far.
+  if (request_.may_write) admitted.must_reach = std::max(admitted.must_reach, admitted.archived);
+  if (request_.committed < admitted.must_reach) return finding::node_lags;
 
+  const auto after_previous = all.bases.empty() ? "" : " after " + all.bases.back().name;
+  all = all.of_series(admitted.series);
   for (const auto& corrupted : result_.admitted.corrupted) std::erase(all.log, corrupted.piece);
   result_.can_read_newest = !all.bases.empty() && repository.can_read(all.bases.back());
   result_.key_id = repository.key_id();
@@ -59,17 +64,22 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
   repair(repository);
   if (result_.repository_id == 0) result_.repository_id = host.new_repository_id();
   if (!id) write_repository_id(repository, result_.repository_id);
-  if (result_.admitted.new_timeline)
-    log(severity::info,
-        "this ensemble was restored or recovered: its backups start a new timeline after " + all.bases.back().name);
+  result_.lease_token = known.lease_token != 0 ? known.lease_token : host.new_repository_id();
+  if (admitted.is_fork)
+    log(severity::warning,
+        "this ensemble was rolled back or cloned, and lacks archived transactions: its backups start a new timeline" +
+            after_previous);
+  else if (admitted.new_timeline)
+    log(severity::info, "this ensemble was restored or recovered: its backups start a new timeline" + after_previous);
   return finding::admitted;
 }
 
 bool listing_check::lease_has_expired(task_host& host) {
-  const auto lease = check_foreign_lease(host.repository(), request_.node, host.now_ms(),
-                                         request_.may_write ? &host.data_medium() : nullptr);
+  const auto claim = claim_of(result_.admitted, result_.listing);
+  const auto lease = check_foreign_lease(host.repository(), claim, request_.known, host.now_ms());
+  result_.rival = lease.rival;
   lease.require_not_renewed();
-  if (lease.remaining_ms != 0 && request_.may_write && !lease.remembered)
+  if (lease.remaining_ms != 0 && request_.may_write && lease.rival != request_.known.rival)
     log(severity::info, "waiting " + std::to_string(lease.remaining_ms / 1000 + 1) +
                             " s for the previous ensemble's lease on the repository to expire");
   return lease.remaining_ms == 0;

@@ -30,6 +30,8 @@ class listing_check final : public task {
     std::uint64_t repository_id = 0;
     bool can_read_newest = false;
     std::string key_id{};
+    std::uint64_t lease_token = 0;
+    std::optional<rival_lease> rival{};  ///< nothing: the lease was not read
   };
 
   explicit listing_check(request wanted) : request_(std::move(wanted)) {}

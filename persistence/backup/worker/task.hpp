@@ -21,8 +21,7 @@ class task_host {
   virtual std::uint64_t spare_disk_bytes() = 0;
   /// Throws memory_shortage unless a second tree fits beside the node.
   virtual void require_memory_for_tree() = 0;
-  /// For the few files that a task writes to the node's data directory.
-  virtual persistence::medium& data_medium() { return persistence::system_medium(); }
+  /// Random, and not 0. Also serves as the token of a lease.
   virtual std::uint64_t new_repository_id() = 0;
   virtual std::int64_t now_ms() = 0;
 };

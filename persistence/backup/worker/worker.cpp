@@ -152,12 +152,14 @@ void worker::schedule_lease() {
   renewed_ms_ = now().now_ms;
   lease_is_long_ = is_long;
   const auto duration_ms = lease_duration_ms(is_long ? idle_interval_ms : usual_ms) / settings_.lease_divisor;
-  at(lane::lease).running.emplace(lease_renewal(node_, follows_check ? 0 : known.repository_id, duration_ms));
+  at(lane::lease)
+      .running.emplace(lease_renewal(node_, follows_check ? 0 : known.repository_id, known.lease_token,
+                                     ledger_.listing().series, duration_ms));
 }
 
 void worker::start_listing_check() {
   listing_check::request wanted{node_, now().committed, ledger_.state(), settings_.location, may_write()};
-  if (admitted_) wanted.admitted = ledger_.writer();
+  if (admitted_) wanted.admitted = ledger_.writer().origin;
   wanted.thorough = listing_wanted_ || next_step(settings_.when, now()) == step::prove;
   listing_wanted_ = false;
   at(lane::archive).running.emplace(listing_check(std::move(wanted)));
@@ -171,8 +173,7 @@ void worker::start_background(step next) {
   if (std::exchange(pruning_wanted_, false)) {
     running.emplace(pruning({settings_.keep, settings_.keep_for_ms, settings_.when.period_ms()}));
   } else if (next == step::base) {
-    running.emplace(base_backup(
-        {node_, id, now().committed, ledger_.listing(), ledger_.writer(), ledger_.starts_timeline(), now().damaged}));
+    running.emplace(base_backup({node_, id, now().committed, ledger_.listing(), ledger_.writer(), now().damaged}));
     ledger_.on_base_begun();
   } else if (next == step::prove) {
     running.emplace(restore_test({id, ledger_.listing(), *ledger_.digest_to_compare(), settings_.downloads}));
@@ -186,8 +187,8 @@ void worker::start_background(step next) {
 
 void worker::start_archiving() {
   at(lane::archive)
-      .running.emplace(
-          log_archiving({node_, ledger_.state().repository_id, now().kept, now().committed, settings_.piece_bytes}));
+      .running.emplace(log_archiving({node_, ledger_.state().repository_id, now().kept, now().committed,
+                                      settings_.piece_bytes, ledger_.listing().series}));
 }
 
 // ---- the results of tasks
@@ -210,6 +211,8 @@ void worker::on_ended(const listing_check& check) {
   using finding = listing_check::finding;
   const auto& result = check.outcome();
   admitted_ = !check.failure() && (result.found == finding::unchanged || result.found == finding::admitted);
+  if (result.rival) ledger_.on_lease_read(*result.rival);
+  if (result.rival && result.rival->seen_ms != 0) holds_lease_ = false;
   if (check.failure()) {
     holds_lease_ = false;
     return ledger_.on_unavailable();
@@ -229,7 +232,9 @@ void worker::on_ended(const listing_check& check) {
                                 "the repository goes up to " + persistence::zxid_text(result.admitted.must_reach) +
                                     ", and this node only to " + persistence::zxid_text(now().committed) +
                                     ". Unless the node is catching up, the backups are of another ensemble of this "
-                                    "name; give each ensemble its own repository"});
+                                    "name; give each ensemble its own repository. If this ensemble was rolled back, "
+                                    "its backups resume with its next transaction, or after " +
+                                    take_over_command});
   }
   if (const auto& tested = result.protection; tested && tested->problem != protection_.problem) {
     if (!tested->problem.empty()) log(severity::warning, tested->problem);

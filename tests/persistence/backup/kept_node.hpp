@@ -29,6 +29,7 @@ struct kept_node {
   unique_fd shared_log = share_lmdb_files(data.path / "log");
   unique_fd shared_state = share_lmdb_files(data.path / "state");
   store kept{directory_of(backups.path), {}};
+  epoch_t leading = 1;
   std::uint32_t counter = 0;
   std::int64_t now_ms = 1'000'000'000;
   worker_settings settings{.when = {.every_ms = 3'600'000, .log_every_ms = 1'000, .prove_every_ms = 3'600'000},
@@ -50,7 +51,7 @@ struct kept_node {
     create();
   }
 
-  zxid_t last() const { return make_zxid(1, counter); }
+  zxid_t last() const { return make_zxid(leading, counter); }
 
   void create() {
     capnp::MallocMessageBuilder message;

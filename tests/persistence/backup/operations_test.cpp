@@ -428,8 +428,11 @@ TEST_CASE_FIXTURE(operated_node, "the plan of a restore counts no ephemeral znod
 
 TEST_CASE_FIXTURE(operated_node, "a clock that is set back does not prolong the wait for a lease") {
   kept.put_text(lease_name, R"({"timeline": "other", "written": 1000000000, "expires": 1000012000})");
+  archive_state known;
   const auto remaining_at = [&](std::int64_t time_ms) {
-    return check_foreign_lease(kept, data.path, time_ms, &persistence::system_medium()).remaining_ms;
+    const auto lease = check_foreign_lease(kept, {}, known, time_ms);
+    known.rival = lease.rival;
+    return lease.remaining_ms;
   };
   CHECK(remaining_at(now_ms) > 0);
   now_ms -= 3'600'000;

@@ -610,7 +610,7 @@ TEST_CASE_FIXTURE(kept_node, "an idle ensemble keeps its lease with fewer than 2
   for (const auto end_ms = now_ms + 2 * settings.idle_after_ms; now_ms < end_ms; now_ms += 5000) k.work(last());
   requests = 0;
   for (const auto end_ms = now_ms + day_ms; now_ms < end_ms; now_ms += 10'000) {
-    REQUIRE(check_foreign_lease(kept, data.path, now_ms, nullptr, true).remaining_ms > 0);
+    REQUIRE(check_foreign_lease(kept, {}, {}, now_ms).remaining_ms > 0);
     k.work(last());
   }
   MESSAGE(requests, " requests");

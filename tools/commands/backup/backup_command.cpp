@@ -175,11 +175,19 @@ int list(const backup_options& o) {
   auto& from = env.repository();
   const auto known_archived = backup::known_archived_zxid(env, o.place.configured_data());
   const auto all = backup::list_known_repository(env, o.place.configured_data(), true);
-  for (const auto& m : all.bases) std::cout << described(m, all.end_of(m)) << "\n";
+  const auto each_series = all.each_series();
+  for (const auto& series : each_series)
+    for (const auto& m : series.bases) std::cout << described(m, series.end_of(m)) << "\n";
   const auto proof = from.last_proof();
   if (proof)
     std::cout << "last verified " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
               << zxid_text(proof->last) << "\n";
+  for (const auto& earlier : each_series) {
+    if (earlier.series == all.series) break;
+    print_coverage(from, earlier, backup::intact_coverage_of(earlier));
+    std::cout << "the timeline ends at " << zxid_text(earlier.last_listed())
+              << ", and a new one begins that may use the same zxids\n";
+  }
   print_coverage(from, all, backup::intact_coverage_of(all, known_archived));
   if (const auto timelines = backup::timelines_of(all); timelines.size() > 1)
     for (const auto& one : timelines)
@@ -274,7 +282,7 @@ run_command add_backup(CLI::App& app) {
   auto* now = add("now", "Takes a base backup of a running or stopped node.");
   now->add_option("--data", options->data, "the data-dir of a node, on this machine")->type_name("DATA-DIR");
   now->add_flag("--take-over", options->take_over,
-                "claims a repository that has refused this ensemble, for example as a restore drill; stop\n"
+                "claims a repository that has refused this ensemble, such as a clone or a restore drill; stop\n"
                 "the previous ensemble first");
   now->add_flag("--new-key", options->new_key, "encrypts with the given key although the repository's key is lost");
   now->add_flag("--dry-run", options->dry_run, "only prints what would be backed up, and what would be left out");

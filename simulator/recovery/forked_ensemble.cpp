@@ -1,0 +1,134 @@
+#include "simulator/recovery/forked_ensemble.hpp"
+
+#include "actors/node/startup.hpp"
+#include "cluster/commit/transaction_builder.hpp"
+#include "persistence/backup/operations/manual_backup.hpp"
+#include "persistence/log/commit_point.hpp"
+
+namespace troupe::sim {
+
+namespace {
+
+constexpr std::int64_t fork_round_ms = 10'000;
+
+backup::worker_settings settings_of_fork(random_stream& chance) {
+  constexpr std::int64_t day_ms = 86'400'000;
+  return {.when = {.every_ms = day_ms, .log_every_ms = fork_round_ms, .prove_every_ms = day_ms},
+          .keep = chance.between<std::size_t>(1, 4),
+          .pieces_to_merge = 2,
+          .longest_retry_ms = 0};
+}
+
+}  // namespace
+
+forked_ensemble::forked_ensemble(world& w, ensemble& e, const memory_repository& original, random_stream& chance,
+                                 second_ensemble::data snapshot)
+    : world_(w),
+      nodes_(e),
+      chance_(chance),
+      snapshot_(std::move(snapshot)),
+      repository_(w),
+      disk_(w.chance_of("disk of a fork")),
+      history_(e.history_up_to(snapshot_.committed)),
+      now_ms_(wall_start_ms + w.now_ms()) {
+  repository_.copy_from(original);
+  disk_.roll_back(snapshot_.files);
+}
+
+void forked_ensemble::play() {
+  const auto reader = persistence::only_read(disk_.medium());
+  const backup::node_files files(small_storage(snapshot_.id).directory, *reader);
+  if (zab::epoch_id_of(history_.back()) == 0 || backup::node_log(files).is_replaced() ||
+      backup::node_log(files).last() != snapshot_.committed)
+    return;
+  const auto before = repository_.inspect().list();
+  const bool has_same_id =
+      backup::node_log(files).lineage_at(snapshot_.committed).history.id == before.bases.back().history.id;
+  const bool is_clone = chance_.one_in(2);
+  if (is_clone) snapshot_.known.lease_token = 0;
+  snapshot_.known.rival = {};
+  snapshot_.known.archived = std::min(snapshot_.known.archived, snapshot_.committed);
+  world_.trace([&] { return "a fork goes on from " + persistence::zxid_text(snapshot_.committed); });
+  process_.emplace(backup_process::machine{snapshot_.id, disk_, [this] { return now_ms_; }}, repository_, chance_,
+                   settings_of_fork(chance_), snapshot_.known);
+  lead_next_epoch();
+  if (is_clone) run_beside_owner();
+  archive(is_clone || !has_same_id || backup::open_gap_in(before));
+  lead_next_epoch();
+  archive(false);
+  oracle(world_, nodes_).require_branches(repository_.inspect(), history_);
+  world_.count(repository_.inspect().list().series == before.series ? "fork continues the archive"
+                                                                    : "fork starts a timeline");
+}
+
+/// The original ensemble has often used the same epoch.
+void forked_ensemble::lead_next_epoch() {
+  const auto config = actors::with_known_members(nodes_.config_of(snapshot_.id), disk_.medium());
+  const auto opened = open_storage(disk_, shrunk(actors::storage_of(config)));
+  const auto epoch = opened.log->state().accepted_epoch + chance_.between<epoch_t>(1, 2);
+  const auto id = static_cast<epoch_id>(chance_() | 1);
+  log_records records(chance_.between<std::size_t>(1, 30));
+  std::uint32_t counter = 0;
+  for (auto& record : records) {
+    commit::transaction_builder transaction;
+    transaction.changes.push_back({commit::change_draft::kind::set_data, zk::op::set_data, "/", "fork", {}, 0, 1});
+    record = {make_zxid(epoch, ++counter), transaction.build(0, now_ms_, 0, 0, id)};
+  }
+  history_.insert(history_.end(), records.begin(), records.end());
+  const std::vector<zab::persist_op> steps{zab::set_accepted_epoch{epoch}, zab::set_current_epoch{epoch},
+                                           zab::append_records{records}};
+  opened.log->write(steps);
+  persistence::commit_point_writer(small_storage(snapshot_.id).directory, disk_.medium()).write(history_.back().zxid);
+}
+
+std::optional<backup::task_failure> forked_ensemble::work() {
+  now_ms_ += fork_round_ms;
+  auto& worker = process_->worker();
+  worker.advance({.committed = history_.back().zxid}, now_ms_);
+  for (const auto lane : backup::all_lanes)
+    if (auto failure = process_->complete(lane)) return failure;
+  return std::nullopt;
+}
+
+void forked_ensemble::run_beside_owner() {
+  constexpr std::uint64_t owners_token = 2;
+  for (int rounds = chance_.between(1, 5); rounds != 0; --rounds) {
+    backup::lease_renewal(process_->files(), 0, owners_token, 0, 2 * fork_round_ms).run_step(*process_);
+    const auto changes = repository_.changes();
+    work();
+    if (chance_.one_in(2)) take_over();
+    if (repository_.changes() != changes)
+      world_.breach("backups_restore", "a clone writes to the repository of a live owner");
+  }
+  world_.count("clone kept out of the repository");
+}
+
+void forked_ensemble::archive(bool may_be_refused) {
+  constexpr int max_rounds = 30;
+  const auto& worker = process_->worker();
+  const auto failures_before = worker.state().failures;
+  for (int round = 0; round < max_rounds; ++round) {
+    const auto failure = work();
+    if (failure && (!may_be_refused || failure->kind != backup::problem_kind::foreign_repository))
+      return world_.breach("backups_restore", "the backups of a fork fail: " + failure->text);
+    const auto state = worker.state();
+    if (state.restorable() && state.archived == history_.back().zxid && worker.now().kept == state.archived) return;
+    if (may_be_refused && state.unavailable && state.failures != failures_before) take_over();
+  }
+  world_.breach("backups_current", "a fork does not get the repository: " + worker.state().problem);
+}
+
+void forked_ensemble::take_over() try {
+  command_machine machine(world_, chance_());
+  machine.clock_offset_ms = now_ms_ - machine.now_ms();
+  machine.store = repository_.inspect();
+  const auto data = machine.directory_for(snapshot_.id);
+  machine.mount(data, disk_);
+  machine.records[data] = process_->worker().state();
+  backup::manual_backup(machine, {.data = data, .take_over = true}).execute();
+  world_.count("fork takes the repository over by hand");
+} catch (const persistence::storage_error& e) {
+  world_.trace([&] { return std::string("  backup now --take-over fails: ") + e.what(); });
+}
+
+}  // namespace troupe::sim

@@ -1,0 +1,159 @@
+// Clones and rollbacks that have the repository of their original.
+
+#include "persistence/backup/operations/ensemble_restore.hpp"
+#include "persistence/backup/operations/verify_all.hpp"
+#include "persistence/backup/ownership/own_history.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
+#include "persistence/directory/history_file.hpp"
+#include "tests/persistence/backup/kept_node.hpp"
+#include "tests/persistence/backup/test_environment.hpp"
+
+namespace troupe::backup {
+namespace {
+
+void lead_epoch(kept_node& leader, epoch_t epoch, epoch_id id, std::uint32_t transactions) {
+  persistence::establish(*leader.node.log, epoch);
+  leader.leading = epoch;
+  for (leader.counter = 0; leader.counter < transactions;) {
+    capnp::MallocMessageBuilder message;
+    auto transaction = message.initRoot<wire::Transaction>();
+    transaction.setEpochId(id);
+    transaction.setTimeMs(1);  // The same on both branches, so that only the ids tell them apart.
+    const bool raises_level = leader.node.database->level() < known_level;
+    auto changes = transaction.initChanges(raises_level ? 2 : 1);
+    if (raises_level) changes[1].setRaiseLevel(known_level);
+    auto change = changes[0];
+    change.setPath("/" + std::to_string(id) + "-" + std::to_string(++leader.counter));
+    change.initCreate();
+    leader.commit(message);
+  }
+}
+
+/// `copy` has the same history up to the end of epoch 2, which is backed up.
+struct original_and_copy : kept_node {
+  kept_node copy;
+  test_environment env{kept, now_ms};
+
+  original_and_copy() {
+    settings.renews_lease = true;
+    persistence::write_history_file(copy.data.path, persistence::read_history_file(data.path));
+    for (auto* one : {static_cast<kept_node*>(this), &copy}) {
+      lead_epoch(*one, 2, 20, 2);
+      one->node.state->write(one->node.database->take_delta());
+    }
+    archive(*this);
+  }
+
+  /// By a new worker.
+  void archive(kept_node& of) {
+    auto& known = env.records[of.data.path];
+    around.report = [&known](const archive_state& state) { known = state; };
+    driven_worker worker(kept, of.data.path, settings, around, known);
+    for (int step = 0; step < 4; ++step) {
+      now_ms += settings.when.log_every_ms;
+      worker.work(of.last());
+    }
+  }
+  void let_lease_expire() { now_ms += 60'000; }
+  bool restores(const kept_node& expected, const std::string& timeline = "") {
+    return ensemble_restore(env, {.timeline = timeline}).plan().restored->tree().sum() == expected.node.database->sum();
+  }
+};
+
+TEST_CASE_FIXTURE(original_and_copy,
+                  "a rollback starts a timeline whatever its zxids, and both branches can be restored") {
+  lead_epoch(*this, 3, 30, 3);
+  lead_epoch(*this, 4, 40, 3);
+  archive(*this);
+  SUBCASE("lower") { lead_epoch(copy, 3, 31, 2); }
+  SUBCASE("equal") { lead_epoch(copy, 4, 31, 3); }
+  SUBCASE("higher") { lead_epoch(copy, 5, 31, 1); }
+  CHECK_THROWS_WITH(require_backups_of(copy.data.path, copy.last(), kept, kept.list()),
+                    doctest::Contains("logs differ"));
+  env.records[copy.data.path].lease_token = env.records[data.path].lease_token;
+  archive(copy);
+  CHECK(restores(*this));
+  let_lease_expire();
+  archive(copy);
+  lead_epoch(copy, 6, 61, 1);
+  archive(copy);
+  CHECK(restores(copy));
+  CHECK(restores(*this, "original"));
+  CHECK(timelines_of(kept.list()).size() == 2);
+  CHECK(verify_all(env, {}, no_progress, [] { return false; }).intact.size() == 2);
+
+  kept.prune(2, 0, now_ms);
+  CHECK(restores(*this, "original"));
+  kept.prune(1, 0, now_ms);
+  CHECK(kept.list().other_log.empty());
+  CHECK(restores(copy));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "a clone of an idle ensemble gets the repository only from the operator") {
+  lead_epoch(copy, 3, 31, 1);
+  archive(copy);
+  env.while_sleeping = [&] { archive(*this); };
+  CHECK_THROWS_WITH(manual_backup(env, {.data = copy.data.path, .take_over = true}),
+                    doctest::Contains("holds the lease"));
+  for (int i = 0; i < 3; ++i) archive(*this);
+  let_lease_expire();
+  CHECK_THROWS_WITH(archive(copy), doctest::Contains("still running"));
+  CHECK_THROWS_WITH(manual_backup(env, {copy.data.path}), doctest::Contains("still running"));
+  CHECK(restores(*this));
+
+  manual_backup(env, {.data = copy.data.path, .take_over = true}).execute();
+  lead_epoch(copy, 4, 41, 1);
+  archive(copy);
+  CHECK(restores(copy));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "a moved ensemble continues the timeline when the lease has expired") {
+  lead_epoch(copy, 3, 31, 1);
+  archive(copy);
+  CHECK(restores(*this));
+  let_lease_expire();
+  archive(copy);
+  CHECK(restores(copy));
+  CHECK(kept.list().every_base().size() == 1);
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "an uncommitted tail is not a fork") {
+  const auto committed = copy.last();
+  lead_epoch(copy, 3, 31, 2);
+  lead_epoch(*this, 4, 40, 1);
+  archive(*this);
+  const auto relation_at = [&](zxid_t zxid) {
+    return compare_with_archive(read_history(copy.data.path, zxid), kept, kept.list()).found;
+  };
+  CHECK(relation_at(committed) == zab::relation::ancestor);
+  CHECK(relation_at(copy.last()) == zab::relation::fork);
+}
+
+TEST_CASE_FIXTURE(original_and_copy,
+                  "without a lease, or without a write since a rollback, only --take-over starts a timeline") {
+  lead_epoch(*this, 3, 30, 3);
+  archive(*this);
+  std::filesystem::remove(backups.path / lease_name);
+  SUBCASE("without a write") {}
+  SUBCASE("without a lease") {
+    lead_epoch(copy, 3, 31, 1);
+    CHECK_THROWS_WITH(manual_backup(env, {copy.data.path}), doctest::Contains("--take-over"));
+  }
+  manual_backup(env, {.data = copy.data.path, .take_over = true}).execute();
+  CHECK(restores(copy));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "a restore does not join a base backup with the log of another fork") {
+  lead_epoch(*this, 3, 30, 3);
+  archive(*this);
+  lead_epoch(*this, 4, 40, 3);
+  archive(*this);
+  SUBCASE("within a file") { lead_epoch(copy, 3, 31, 2); }
+  SUBCASE("between two files and epochs") { lead_epoch(copy, 3, 31, 3); }
+  SUBCASE("at a zxid that the log lacks") { lead_epoch(copy, 3, 31, 4); }
+  const auto base = kept.take(copy.data.path, copy.last(), now_ms);
+  CHECK_THROWS_WITH(verify(kept, kept.list(), base), doctest::Contains("another fork"));
+}
+
+}  // namespace
+}  // namespace troupe::backup
