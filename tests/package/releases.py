@@ -1,0 +1,89 @@
+"""The examples and plug-ins of every release build against this library, and run: releases.py BUILD_DIRECTORY [RELEASE...].
+
+The plug-ins run twice: rebuilt, and as binaries that were compiled with the headers of their release."""
+
+import hashlib
+import json
+import os
+import pathlib
+import sys
+import tempfile
+
+from building import SOURCE, actor_ports, cached, run
+
+RELEASES = ["f7e23ff", "abe60cf", "fd93213", "5d49a5d"]
+PLUGINS = ["examples/request_type/bank.cpp", "examples/node_actor/tally.cpp", "tests/package/outside/plugin.cpp"]
+USERS_OF_PLUGINS = ["tests/package/outside/main.cpp", "examples/node_actor/ask_tally.cpp"]
+
+
+class Builder:
+    def __init__(self, build, directory):
+        self.directory = directory
+        self.compiler = cached(build, "CMAKE_CXX_COMPILER")
+        prefix = directory / "prefix"
+        run("cmake", "--install", build, "--prefix", prefix, "--component", "dev")
+        environment = dict(os.environ, PKG_CONFIG_PATH=str(next(prefix.rglob("troupe.pc")).parent))
+        self.headers = run("pkg-config", "--cflags", "troupe", env=environment).split()
+        self.libraries = run("pkg-config", "--libs", "troupe", env=environment).split()
+
+    def build(self, tree, name, *flags):
+        """A source that several releases share is built once."""
+        source = tree / name
+        result = self.directory / (source.stem + "-" + hashlib.sha256(source.read_bytes() + repr(flags).encode()).hexdigest()[:8])
+        if not result.exists():
+            run(self.compiler, "-std=c++20", *flags, *self.headers, f"-I{tree}", source, *source.parent.glob("*.c++"), "-o", result,
+                *self.libraries)
+        return result
+
+    def plugin(self, tree, name, *flags):
+        return self.build(tree, name, "-shared", "-fPIC", *flags)
+
+
+def extract(release, to, *paths):
+    to.mkdir()
+    run("git", "-C", SOURCE, "archive", "-o", to / "tar", release, *paths)
+    run("tar", "xf", "tar", cwd=to)
+    return to
+
+
+def run_programs(programs, plugins):
+    import harness
+    ensemble = harness.Ensemble(3, {"peer-timeout": "30s", "sync-timeout": "30s", "plugins": json.dumps(list(map(str, plugins))),
+                                    "actors": '[{name = "tally", type = "example.tally"}]'})
+    failed = True
+    try:
+        # actor_worker expects this znode.
+        ensemble.tool("cli", "--server=" + ensemble.connect, "create /example; create /example/both-count 0")
+        for program in programs:
+            run(program, actor_ports(ensemble), timeout=180)
+        failed = False
+    finally:
+        ensemble.close(failed)
+
+
+def check(release, builder):
+    tree = extract(release, builder.directory / release, "examples", "tests/package/outside")
+    run("capnp", "compile", "-oc++", "bank.capnp", cwd=tree / "examples/request_type")
+    users = [builder.build(tree, name) for name in USERS_OF_PLUGINS]
+    examples = [builder.build(tree, source) for source in sorted(tree.glob("examples/*/*.cpp"))
+                if not source.with_name("CMakeLists.txt").exists()]
+    run_programs(users + examples, [builder.plugin(tree, name) for name in PLUGINS])
+    if (scheduler := tree / "examples/job_scheduler").exists():
+        run(builder.build(tree, scheduler / "job_scheduler.cpp"), builder.plugin(tree, scheduler / "jobs.cpp"), timeout=180)
+
+    headers = extract(release, builder.directory / (release + "-headers"), "actors", "cluster", "include", "schema")
+    if release == RELEASES[0]:  # Its plug-ins carry its version.
+        (headers / "schema/version.hpp").write_text('#define TROUPE_VERSION_TEXT "0.1.0"\n')
+    run_programs(users, [builder.plugin(tree, name, f"-I{headers}", f"-I{headers}/include") for name in PLUGINS])
+    print(f"{release}: {len(users + examples)} programs and {len(PLUGINS)} plug-ins work", flush=True)
+
+
+def main():
+    with tempfile.TemporaryDirectory(prefix="releases-") as name:
+        builder = Builder(pathlib.Path(sys.argv[1]), pathlib.Path(name))
+        for release in sys.argv[2:] or RELEASES:
+            check(release, builder)
+
+
+if __name__ == "__main__":
+    main()
