@@ -47,6 +47,20 @@ bool follows_file(const ensemble_view& view, node_id id) {
   return report != nullptr && !report->listed_members.empty();
 }
 
+bool all_voters_follow_files(const ensemble_view& view) {
+  return std::ranges::all_of(view.nodes, [&](const node_entry& node) {
+    return !node.report || !view.members.votes(node.id) || follows_file(view, node.id);
+  });
+}
+
+/// A file that was cut short, or that of a clone, lacks most voters.
+bool looks_like_mistake(const ensemble_view& view, const members_file& edit) {
+  std::vector<node_id> listed;
+  listed.reserve(edit.listed.members.size());
+  for (const auto& one : edit.listed.members) listed.push_back(one.id);
+  return !view.members.quorum(listed) || !all_voters_follow_files(view);
+}
+
 members::file_plan plan_of(const ensemble_view& view, const std::vector<members_file>& files) {
   std::vector<node_id> in_sync;
   for (const auto& node : view.nodes)
@@ -104,7 +118,9 @@ bool awaits_vote(const ensemble_view& view, node_id id) {
   if (!zab::membership{view.report_of(id)->listed_members}.votes(id)) return false;
   // An observer whose file is only outdated waits for nothing.
   const auto promotes = [&](const members_file& file) { return file.edited && file.listed.votes(id); };
-  return view.members.find(id) == nullptr || std::ranges::any_of(followed_files(view), promotes);
+  if (std::ranges::any_of(followed_files(view), promotes)) return true;
+  // A rolling upgrade must get past a server that the earlier release has left without a vote.
+  return view.members.find(id) == nullptr && all_voters_follow_files(view);
 }
 
 bool diagnose_edited_files(const ensemble_view& view, std::vector<finding>& out) {
@@ -129,8 +145,10 @@ bool diagnose_edited_files(const ensemble_view& view, std::vector<finding>& out)
   }
   if (found.remedies.empty())
     found.remedies.push_back({"Stop no node until the leader has made the change.", "", {action::wait}});
-  auto& undo = found.remedies.emplace_back(write_members(view, edit->node, view.members));
+  auto undo = write_members(view, edit->node, view.members);
   undo.text.insert(0, "If the edit was a mistake, undo it on " + node_text(edit->node) + ". ");
+  found.remedies.insert(looks_like_mistake(view, *edit) ? found.remedies.begin() : found.remedies.end(),
+                        std::move(undo));
   out.push_back(std::move(found));
   return true;
 }
@@ -185,7 +203,9 @@ finding stranger(const ensemble_view& view, node_id id) {
   finding found{"not-a-member", severity::info, id, node_text(id) + " replicates the data, but is not a member"};
   found.remedies.push_back({"If " + node_text(id) + " was removed, stop it.", node_commands(view, id).stop()});
   if (follows_file(view, id))
-    found.remedies.push_back({"If it is new, list it in the files of the other nodes, and restart or reload them."});
+    found.remedies.push_back(
+        {"If it is new, list it in the files of the other nodes, and restart or reload them. If they list it already, "
+         "follow the finding members-differ."});
   else
     found.remedies.push_back(
         {"If it is new, add it with its peer address.",

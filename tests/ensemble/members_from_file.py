@@ -39,16 +39,16 @@ class MembersFromFile(findings.FindingTest):
         wait_for_equal(read, voters)
         self.wait_until_gone("members-pending")
 
-    def follow_first_remedy(self, text):
+    def continue_edit(self, text, position):
         finding = self.wait_for_finding("members-pending", text)
-        node, members = re.search(r"Continue with node (\d+)\. Write `(.*?)`", finding["remedies"][0]["text"]).groups()
+        node, members = re.search(r"Continue with node (\d+)\. Write `(.*?)`", finding["remedies"][position]["text"]).groups()
         self.list_members(members, int(node))
-        self.run_remedy(finding)
+        self.run_remedy(finding, "Continue")
 
     def test_reloads_drop_and_add_a_voter_which_is_ready_only_with_its_vote(self):
         self.list_voters([1, 2], 1)
         self.reload(1)
-        self.follow_first_remedy("missing on nodes 2 and 3")
+        self.continue_edit("missing on nodes 2 and 3", 0)
         self.wait_for_voters([1, 2])
         self.wait_for(lambda: "no vote yet" in self.get(3, "/readyz")[1], "node 3 is not ready")
         self.assertEqual(self.get(3, "/readyz")[0], 503)
@@ -59,11 +59,18 @@ class MembersFromFile(findings.FindingTest):
         self.wait_for_voters([1, 2, 3])
         wait_for_equal(lambda: self.get(3, "/readyz")[0], 200)
 
-    def test_the_remedy_lets_a_majority_leave(self):
+    def test_only_the_second_remedy_lets_a_majority_leave(self):
         self.list_voters([1], 1)
         self.reload(1)
-        self.follow_first_remedy("lists the members 1;")
+        self.continue_edit("lists the members 1;", 1)
         wait_for_equal(lambda: self.ensemble.mode(1), "standalone")
+
+    def test_a_server_without_a_vote_is_ready_while_a_voter_cannot_follow_its_file(self):
+        self.ensemble.tool("member", "remove", "3", self.place)
+        self.wait_for(lambda: "no vote yet" in self.get(3, "/readyz")[1], "node 3 is not ready")
+        self.ensemble.configure(1, {"members-from-file": "false"})  # It then reports as an earlier release does.
+        self.reload(1)
+        wait_for_equal(lambda: self.get(3, "/readyz")[0], 200)
 
     def test_a_restart_or_an_upgrade_does_not_undo_a_command(self):
         e = self.ensemble
