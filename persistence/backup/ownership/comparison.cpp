@@ -40,8 +40,6 @@ std::optional<zab::history> history_of_file(const store& repository, const log_p
   return zab::history{writer.history, std::move(chain)};
 } catch (const damaged_file&) {
   return std::nullopt;
-} catch (const kj::Exception&) {
-  return std::nullopt;  // The checksum is at the end of the file, so a corrupted record is decoded first.
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "persistence/backup/repository/store.hpp"
 
 #include <fcntl.h>
+#include <kj/exception.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -196,6 +197,9 @@ void saved_file::read(const std::function<void(container_reader&)>& f, const pro
                           problem_kind::key_mismatch);
   } catch (const std::runtime_error& e) {
     throw damaged_file(place_ + ": " + e.what());
+  } catch (const kj::Exception& e) {
+    // The checksum is at the end of the file, so a corrupted transaction is decoded first.
+    throw damaged_file(place_ + ": a transaction is malformed: " + e.getDescription().cStr());
   }
 }
 
