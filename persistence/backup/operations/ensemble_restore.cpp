@@ -12,6 +12,7 @@ namespace troupe::backup {
 namespace {
 
 constexpr std::string_view before_zxid = "-at-";
+constexpr std::string_view before_series = "-in-";
 
 epoch_t last_epoch_of(const contents& all, const manifest& base) {
   // Clients have also seen the transactions after a gap.
@@ -23,6 +24,23 @@ std::optional<zxid_t> zxid_in_mark(std::string_view mark) {
   if (begin == std::string_view::npos) return {};
   mark.remove_prefix(begin + before_zxid.size());
   return mark.starts_with("0x") ? parse_hex(mark.substr(0, mark.find('-'))) : std::nullopt;
+}
+
+/// After a fork a zxid no longer names one transaction, so the mark also has the counter of the series.
+std::string series_in_mark(series_id series) { return std::string(before_series) + to_hex_digits(series >> 32); }
+
+series_id requested_series(const contents& all, const restore_request& request) {
+  auto series = request.base_name.empty() ? series_of_timeline(all, request.timeline) : series_of(request.base_name);
+  if (!zxid_in_mark(request.mark) || request.mark.find(before_series) == std::string::npos) return series;
+  const auto is_marked = [&](series_id one) {
+    return request.mark.find(series_in_mark(one).append(before_zxid)) != std::string::npos;
+  };
+  for (const auto& base : all.every_base())
+    if (!is_marked(series)) series = series_of(base.name);
+  if (!is_marked(series))
+    throw invalid_request("the repository no longer has the timeline of the mark " + request.mark +
+                          "; start this node on an empty data-dir");
+  return series;
 }
 
 void require_older_than_mark(const contents& all, const manifest& base, const std::string& mark) {
@@ -61,8 +79,7 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   if (request_.drill && !request_.mark.empty() && !is_drill(request_.mark))
     throw invalid_request("the mark " + request_.mark +
                           " is not that of a drill; use the mark that the first `restore --drill` printed");
-  const auto series =
-      request_.base_name.empty() ? series_of_timeline(all_, request_.timeline) : series_of(request_.base_name);
+  const auto series = requested_series(all_, request_);
   if (series != all_.series) {
     all_ = all_.of_series(series);
     std::erase_if(all_.unreadable, [&](const auto& problem) { return series_of(problem.first) != series; });
@@ -75,6 +92,15 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   if (marked) follow_mark(*marked);
   base_ = choose_base(all_, request_.base_name, request_.when);
   if (!request_.timeline.empty() && !request_.when.allow_gap) stop_before_unreadable_timeline();
+  if (const auto& time_ms = request_.when.time_ms;
+      time_ms && request_.base_name.empty() && *time_ms < all_.bases.front().taken_ms) {
+    const auto hint = other_series_hint(all_, request_.when);
+    if (!hint.empty())
+      env.warn(
+          "that time is before the first backup of the newest timeline, so writes that a rollback has undone are left "
+          "out" +
+          hint);
+  }
   if (request_.into.empty()) return;
   require_older_than_mark(all_, base_, request_.mark);
   for (const auto& directory : request_.into) env.require_usable(directory, request_.replace);
@@ -149,8 +175,10 @@ restore_result ensemble_restore::execute(const progress& told, const listener& o
     result.point.znodes = restored->tree().node_count();
     told(1, 1);  // the last moment at which the restore can be interrupted
     if (result.mark.empty())
-      result.mark = mark_with_epoch(
-          to_hex_digits(env_.random(), 8) + std::string(before_zxid) + to_hex(result.point.zxid), epoch_);
+      result.mark = mark_with_epoch(to_hex_digits(env_.random(), 8) +
+                                        (all_.other_bases.empty() ? "" : series_in_mark(all_.series)) +
+                                        std::string(before_zxid) + to_hex(result.point.zxid),
+                                    epoch_);
     if (request_.drill && !is_drill(result.mark)) result.mark.insert(0, drill_prefix);
     return branch_from(parent, result.point.zxid, result.mark, epoch_);
   };

@@ -75,8 +75,8 @@ manual_backup::manual_backup(environment& env, const manual_backup_request& requ
     const auto lease = check_owner();
     ends_foreign_lease_ = request.take_over && lease.exists;
     if (lease.remaining_ms == 0) break;
-    const bool may_wait =
-        (request.take_over || plan_.admitted.is_fork || !holders.empty()) && holders.size() < max_holders;
+    const bool may_wait = (request.take_over || plan_.admitted.is_fork || lease.rival.token == 0 || !holders.empty()) &&
+                          holders.size() < max_holders;
     if (!may_wait || !holders.insert(lease.rival.token).second) refuse_leased(lease);
     wait_for_change(lease);
   }
@@ -162,8 +162,9 @@ manifest manual_backup::execute(const progress& told) {
   if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name()))
     return after.bases.back();
   store_.publish_base(base);
-  if (ends_foreign_lease_) end_foreign_lease(store_, writer.origin.mark, env_.now_ms());
-  if (is_hidden_after_rollback(own))
+  if (ends_foreign_lease_)
+    end_foreign_lease(store_, writer.origin.mark, recorded_backups(env_, request_.node.data).rival, env_.now_ms());
+  if (listing_.series == 0 && is_hidden_after_rollback(own))
     env_.warn("earlier releases ignore the backup " + own.name +
               "; before a rollback, write to the ensemble and take another backup");
   return base.described;

@@ -174,8 +174,9 @@ class admission_check {
     result_.archived = 0;
     result_.end.reset();
     result_.corrupted.clear();
-    // Earlier releases can read such a timeline too, because its ids and zxids set it apart.
-    if (!all_.bases.empty() && !same_timeline(lineage_of(newest()), writer()) &&
+    // Earlier releases can read such a timeline too, because its ids and zxids set it apart. After a fork,
+    // its parent may be in any series, and the log of another series must not pass for its past.
+    if (all_.series == 0 && !all_.bases.empty() && !same_timeline(lineage_of(newest()), writer()) &&
         is_above_archive(result_.writer.checkpoint))
       return;
     result_.series =

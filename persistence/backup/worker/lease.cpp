@@ -22,6 +22,7 @@ struct lease_record {
   std::int64_t expires_ms = 0;
   std::uint64_t token = 0;  ///< 0: written by release 0.4 or earlier, or by a take-over
   series_id series = 0;
+  std::optional<std::int64_t> overruled{};  ///< only after a take-over: rival_lease::expires_ms of the new owner
 };
 
 std::string lease_text(const lease_record& lease) {
@@ -31,15 +32,20 @@ std::string lease_text(const lease_record& lease) {
   out["expires"] = lease.expires_ms;
   if (lease.token != 0) out["token"] = to_hex_digits(lease.token);
   if (lease.series != 0) out["series"] = lease.series;
+  if (lease.overruled) out["overruled"] = *lease.overruled;
   return out.dump(2) + "\n";
 }
 
 std::optional<lease_record> parse_lease(std::string_view text) {
   try {
     const auto in = nlohmann::json::parse(text);
-    return lease_record{in.at("timeline").get<std::string>(), in.at("written").get<std::int64_t>(),
-                        in.at("expires").get<std::int64_t>(), parse_hex_digits(in.value("token", "")).value_or(0),
-                        in.value("series", series_id{0})};
+    return lease_record{
+        in.at("timeline").get<std::string>(),
+        in.at("written").get<std::int64_t>(),
+        in.at("expires").get<std::int64_t>(),
+        parse_hex_digits(in.value("token", "")).value_or(0),
+        in.value("series", series_id{0}),
+        in.contains("overruled") ? std::optional(in.at("overruled").get<std::int64_t>()) : std::nullopt};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
@@ -51,8 +57,9 @@ bool is_foreign(const std::optional<lease_record>& lease, const lease_claim& cla
   // Machines that the ensemble has left may still know its token.
   if (claim.forked_from && lease->series <= *claim.forked_from) return true;
   if (lease->token != 0 && lease->token == own_token) return false;
+  const bool has_other_holder = lease->token != 0 || (claim.has_epoch_ids && own_token == 0);
   // An ensemble that a restore has superseded renews its lease until its next listing check.
-  return !claim.continues || (lease->token != 0 && lease->timeline == claim.timeline);
+  return !claim.continues || (has_other_holder && lease->timeline == claim.timeline);
 }
 
 }  // namespace
@@ -86,13 +93,17 @@ void foreign_lease::require_not_renewed() const {
 
 lease_claim claim_of(const admission& admitted, const contents& all) {
   return {admitted.writer.origin.mark, !admitted.new_timeline,
-          admitted.is_fork ? std::optional(all.series) : std::nullopt};
+          admitted.is_fork ? std::optional(all.series) : std::nullopt, admitted.writer.epochs.last_id() != 0};
 }
 
 foreign_lease check_foreign_lease(const store& repository, const lease_claim& claim, const archive_state& known,
                                   std::int64_t now_ms) {
   if (!repository.has(lease_name)) return {};
   const auto parsed = parse_lease(repository.get_text(lease_name));
+  if (parsed && parsed->overruled) {
+    if (known.rival.seen_ms == 0 || known.rival.expires_ms == *parsed->overruled) return {};
+    return {.exists = true, .renewed = true, .rival = known.rival};
+  }
   if (!is_foreign(parsed, claim, known.lease_token)) return {};
   const auto lease = parsed.value_or(lease_record{{}, 0, INT64_MAX});
   const auto& first = known.rival;
@@ -123,8 +134,9 @@ bool needs_lease(const admission& admitted) {
          (own.last_id() != 0 && admitted.archived != 0 && epoch_of(own.last()) > epoch_of(admitted.archived));
 }
 
-void end_foreign_lease(store& repository, const std::string& timeline, std::int64_t now_ms) {
-  repository.put_text(lease_name, lease_text({timeline, now_ms, now_ms}));
+void end_foreign_lease(store& repository, const std::string& timeline, const rival_lease& overruled,
+                       std::int64_t now_ms) {
+  repository.put_text(lease_name, lease_text({timeline, now_ms, now_ms, 0, 0, overruled.expires_ms}));
 }
 
 }  // namespace troupe::backup

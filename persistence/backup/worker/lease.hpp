@@ -61,6 +61,7 @@ struct lease_claim {
   std::string timeline;
   bool continues = false;  ///< the writer's history is that of the repository
   std::optional<series_id> forked_from{};
+  bool has_epoch_ids = false;  ///< so no worker of its ensemble writes a lease without a token any more
 };
 lease_claim claim_of(const admission&, const contents&);
 
@@ -70,6 +71,7 @@ foreign_lease check_foreign_lease(const store&, const lease_claim&, const archiv
 bool needs_lease(const admission&);
 
 /// After a take-over: replaces the expired lease, which would keep the workers of the new owner refused.
-void end_foreign_lease(store&, const std::string& timeline, std::int64_t now_ms);
+/// Ensembles that remember another rival than `overruled` stay refused.
+void end_foreign_lease(store&, const std::string& timeline, const rival_lease& overruled, std::int64_t now_ms);
 
 }  // namespace troupe::backup

@@ -107,6 +107,32 @@ TEST_CASE_FIXTURE(original_and_copy, "a clone of an idle ensemble gets the repos
   CHECK(restores(copy));
 }
 
+TEST_CASE_FIXTURE(original_and_copy,
+                  "a clone respects the lease of an earlier release, and a take-over by another ensemble") {
+  kept.put_text(lease_name, R"({"timeline": "", "written": 1, "expires": )" + std::to_string(now_ms + 30'000) + "}");
+  lead_epoch(copy, 3, 31, 1);
+  archive(copy);
+  CHECK(restores(*this));
+  env.records[data.path].lease_token = 0;
+  manual_backup(env, {.data = data.path, .take_over = true}).execute();
+  CHECK_THROWS_WITH(archive(copy), doctest::Contains("still running"));
+  CHECK_NOTHROW(archive(*this));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "a restore of the undone branch stays apart from the other branch") {
+  lead_epoch(*this, 3, 30, 3);
+  archive(*this);
+  lead_epoch(copy, 3, 31, 3);
+  let_lease_expire();
+  archive(copy);
+  ensemble_restore(env, {.when = {.time_ms = now_ms - 30'000}}).plan();
+  CHECK(persistence::has(env.warnings, "--timeline=original"));
+  persistence::scratch fresh;
+  const auto mark = ensemble_restore(env, {.into = {fresh.path}, .timeline = "original"}).execute().mark;
+  CHECK(ensemble_restore(env, {.mark = mark}).plan().restored->tree().sum() == node.database->sum());
+  CHECK(admit(kept, kept.list(), {}, {fresh.path, node_log(fresh.path).last()}).series > kept.list().series);
+}
+
 TEST_CASE_FIXTURE(original_and_copy, "a moved ensemble continues the timeline when the lease has expired") {
   lead_epoch(copy, 3, 31, 1);
   archive(copy);
