@@ -7,6 +7,7 @@
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "cluster/members/server_line.hpp"
+#include "persistence/directory/known_members.hpp"
 
 namespace troupe::zoo {
 namespace {
@@ -161,6 +162,16 @@ std::optional<std::int64_t> read_myid(translation& to, const std::filesystem::pa
   return id;
 }
 
+/// With such data, the address in a single server line tells a clone from the last member of an ensemble that shrinks.
+bool has_data_of_several_members(const std::filesystem::path& data) {
+  try {
+    const auto known = persistence::read_known_members(data / "troupe");
+    return known && known->members.size() > 1;
+  } catch (const std::exception&) {
+    return false;  // The node reports that when it opens its data.
+  }
+}
+
 }  // namespace
 
 ensemble_facts translate_ensemble(translation& to) {
@@ -173,7 +184,8 @@ ensemble_facts translate_ensemble(translation& to) {
   to.set_flag("reconfig", has_reconfig, "reconfigEnabled");
   to.set_flag("members-from-file", !has_reconfig, "reconfigEnabled");
   ensemble_facts facts;
-  facts.is_standalone = servers.empty() || (servers.size() == 1 && may_be_standalone);
+  facts.is_standalone =
+      servers.empty() || (servers.size() == 1 && may_be_standalone && !has_data_of_several_members(data));
   if (!data.empty()) guard_zookeeper_data(to, data, facts.is_standalone);
   if (servers.empty()) return facts;
   if (!facts.is_standalone) translate_members(to, servers);

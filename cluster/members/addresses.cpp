@@ -44,8 +44,9 @@ bool has_moved(const membership& file, const membership& logged, const std::opti
                bool is_copy) {
   const auto named = entries_that_name_machines(file);
   if (shares_address(file, logged) || (named.empty() && logged.members.size() == 1)) return false;
+  if (earlier_file && shares_address(*earlier_file, logged)) return true;
   // The ensemble may have changed every address since the file was written.
-  if (earlier_file && file.members.front().address.port != 0)
+  if (earlier_file)
     return !shares_address(file, *earlier_file) &&
            !std::ranges::equal(file.members, earlier_file->members, {}, &member::address, &member::address);
   const auto keeps_host = [&](const member& one) {

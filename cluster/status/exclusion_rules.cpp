@@ -25,11 +25,16 @@ std::optional<finding> forked_history(const ensemble_view& view, node_id id) {
   finding found{"history-forked", severity::warning, id,
                 "the history of " + node_text(id) + " has forked from that of " + nodes_text(others) +
                     ", so they refuse each other. One side runs on an abandoned copy, or was rolled back"};
+  // The request comes after the stop, so that a command that fails does not leave it for a later start.
+  const auto request = node.on_node("touch " + node.data_dir() + "/resync");
+  const bool is_pod = node.deployed().started_by == deployment::kind::kubernetes;
   if (!is_outvoted)
     found.remedies.push_back({"Start all other voters. If no side then has a quorum, choose one with `troupe diff`."});
   found.remedies.push_back(
-      {"Let " + node_text(id) + " copy the data of the others. It keeps its own in the folder `damaged`.",
-       node.on_node("touch " + node.data_dir() + "/resync") + " && " + node.restart()});
+      {"Run this on the machine of " + node_text(id) +
+           ", so that it copies the data of the others. The writes that only this node has, even acknowledged ones, "
+           "stay out of the ensemble: they move to its folder `damaged`, where `troupe diff` shows them.",
+       is_pod ? request + " && " + node.restart() : node.while_stopped(request)});
   return found;
 }
 

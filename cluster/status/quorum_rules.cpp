@@ -85,7 +85,8 @@ remedy restart_hanging_node(const ensemble_view& view, node_id id) {
 remedy confirm_copy(const ensemble_view& view, node_id id) {
   const node_commands node(view, id);
   return {"If " + node_text(id) +
-              " was moved, and never ran again on its old files, erase those and declare the copy to be the original.",
+              " was moved, and never ran again on its old files, erase those and declare the copy to be the original. "
+              "For a clone at other addresses, erase nothing and only run the command.",
           node.on_node("rm " + node.data_dir() + "/log/original") + " && " + node.restart()};
 }
 

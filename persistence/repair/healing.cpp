@@ -134,6 +134,10 @@ std::string heal_if_swapped(const storage_settings& s) {
 }
 
 void open_stores_or_heal(const storage_settings& s, medium& on, storage& out) {
+  const auto request = s.directory / "resync";
+  if (!s.heals && on.exists(request))
+    throw storage_error(request.string() +
+                        ": this node is a quorum by itself, so it has no peer to copy from; delete that file");
   if (!s.heals) return open_stores_warily(s, on, out);
   const auto note = note_of(s.directory);
   make_note_durable(note, on);
@@ -147,7 +151,7 @@ void open_stores_or_heal(const storage_settings& s, medium& on, storage& out) {
     out.healing = words_for(s, why);
   };
   const auto suspicion = peek(suspicion_of(s.directory), static_cast<char>(damage::suspected), on);
-  if (const auto request = s.directory / "resync"; on.exists(request)) {
+  if (on.exists(request)) {
     begin_anew(request.string() + ": the operator has asked for the data of the other nodes");
     on.move(request, {});
   } else if (suspicion == static_cast<char>(damage::beyond_mending)) {

@@ -55,6 +55,8 @@ clone_check::machines clone_check::stop_all() {
 }
 
 void clone_check::clone_and_go_back() {
+  // Only from the first change of members on do the addresses in the log count.
+  if (chance_.one_in(2) && nodes_.reconfigure(nodes_.membership().members)) require_service("a change of members");
   const auto originals = stop_all();
   const auto production = nodes_.branch_off();
   const bool renumbers = !chance_.one_in(3);

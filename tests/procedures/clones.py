@@ -61,6 +61,8 @@ class Clones(Scenario):
     def test_one_directory_is_copied_to_a_test_machine(self):
         production = self.changed_ensemble()
         test = self.clone(production, 1)
+        if IS_TROUPE:  # As on a cloned virtual machine, nothing shows that the files are a copy.
+            (test.data(1) / "troupe/log/original").unlink()
         test.start()
         production.rolling_restart()
         if IS_TROUPE:  # ZooKeeper serves at once, and would do the same for a production file that was cut short.

@@ -25,6 +25,7 @@ TEST_CASE("a directory has moved if its file shares no address with the log or w
   CHECK(has_moved(on_hosts({"a", "b", "c"}, 2), logged, logged, false));
   CHECK_FALSE(has_moved(on_hosts({"x", "y", "c"}), logged, logged, true));
   CHECK_FALSE(has_moved(other, logged, other, true));
+  CHECK(has_moved(other, logged, on_hosts({"x", "y", "c"}), false));
   const auto container = on_hosts({"0.0.0.0", "b", "c"});
   CHECK(has_moved(on_hosts({"0.0.0.0", "y", "z"}), container, container, false));
 }
