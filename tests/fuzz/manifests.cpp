@@ -1,10 +1,14 @@
 /// The texts of a backup repository: manifests, proofs, labels, names and key files. What is accepted must survive being written and
 /// read again. A manifest without a checksum is valid, so mutations reach its fields, and the second reading has the right checksum.
+/// The input is also read as the repository id, and as a lease, which may delay the backups only for a limited time.
 
 #include "persistence/backup/ownership/lineage.hpp"
+#include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/manifest.hpp"
 #include "persistence/backup/repository/sealing.hpp"
+#include "persistence/backup/worker/lease.hpp"
 #include "tests/fuzz/fuzz.hpp"
+#include "tests/fuzz/memory_file.hpp"
 
 namespace {
 
@@ -21,7 +25,42 @@ void check_round_trip(std::string_view text, Parse parse, Print print) {
   FUZZ_CHECK(print(parse(written)) == written, written);
 }
 
+/// A read-only repository whose lease and id have the same content.
+class text_target final : public backup::target {
+ public:
+  explicit text_target(std::string_view text) : file_(text) {}
+
+  const std::filesystem::path& scratch() const override { return scratch_; }
+  void put(const std::filesystem::path&, const std::string&) override { FUZZ_CHECK(false); }
+  backup::fetched get(const std::string&) const override { return {file_.path(), false}; }
+  std::vector<std::string> list() const override { return {backup::lease_name, backup::repository_id_name}; }
+  void remove(const std::string&) override { FUZZ_CHECK(false); }
+  std::string place(const std::string& name) const override { return name; }
+
+ private:
+  fuzz::memory_file file_;
+  std::filesystem::path scratch_;
+};
+
+void check_lease_and_id(std::string_view text) {
+  const backup::store repository(std::make_unique<text_target>(text), std::nullopt);
+  if (const auto id = backup::read_repository_id(repository)) FUZZ_CHECK(*id != 0);
+
+  constexpr std::int64_t now_ms = 1'000'000;
+  const auto longest_ms = backup::lease_duration_ms(backup::idle_interval_ms);
+  const backup::lease_claim claim{.timeline = "a"};
+  backup::archive_state known;
+  const auto first = backup::check_foreign_lease(repository, claim, known, now_ms);
+  FUZZ_CHECK(first.remaining_ms >= 0);
+  FUZZ_CHECK(first.remaining_ms <= longest_ms);
+  known.rival = first.rival;
+  const auto later = backup::check_foreign_lease(repository, claim, known, now_ms + longest_ms);
+  FUZZ_CHECK(!later.renewed);
+  FUZZ_CHECK(later.remaining_ms == 0);
+}
+
 void fuzz_one(std::string_view text) {
+  check_lease_and_id(text);
   check_round_trip(text, backup::parse_manifest, [](const auto& one) { return backup::to_json(one); });
   check_round_trip(text, backup::parse_label, [](const auto& one) { return backup::to_label(one, 0); });
   if (const auto proof = backup::parse_proof(text)) FUZZ_CHECK(backup::parse_proof(to_json(*proof)).has_value());
