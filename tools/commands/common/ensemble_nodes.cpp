@@ -33,13 +33,15 @@ http_port configured_http_port(const node_config& config, const ensemble_options
 void require_wanted_tls(http_port& port, const ensemble_options& options) {
   if (port.tls || !options.wants_tls() || !port.problem.empty()) return;
   port.problem = "TLS was asked for, but the HTTP port " + port.where.text() +
-                 " has none: set http-tls = true, or allow clear text with --node=http://" + port.where.text();
+                 " has none: set http-tls = true, or allow clear text by naming the node only as --node=http://" +
+                 port.where.text();
 }
 
 operations::configured_node describe_node(const node_config& config, const word_port& port,
                                           const ensemble_options& options) {
   auto http = configured_http_port(config, options);
-  require_wanted_tls(http, options);
+  // The request for the status has no login. Without its answer, a node that refuses `diag` would show no findings.
+  if (!is_loopback(http.where.host)) require_wanted_tls(http, options);
   if (http.authorities.empty()) http.authorities = config.tls.authorities.string();
   return {.id = config.id, .port = port.where, .client_address = config.clients(), .http = http};
 }
