@@ -95,7 +95,7 @@ class Guards(MigrationCase):
         self.assert_fails(self.check("--auth=" + SUPERUSER), 1, "/plug-in has the scheme key, which Troupe does not have")
         writer.delete("/plug-in")
         writer.create("/private", acl=[make_acl("sasl", "ann", all=True)])
-        self.assertRegex(self.check("--auth=" + SUPERUSER)[1], r"(?s)cut-over: guided.*/private has the scheme sasl")
+        self.assertRegex(self.check(f"--auth={SUPERUSER}\n")[1], r"(?s)cut-over: guided.*/private has the scheme sasl")
         self.assertIn("1 znodes and their subtrees could not be read", self.check()[1])
         early = [shutil.copytree(data(server), self.dir / str(server)) for server in (leader, follower)]
         writer.create("/mirrored")
@@ -185,7 +185,7 @@ class Guards(MigrationCase):
         client = self.client(self.troupe.host(1))
         client.create("/through-the-mirror", ephemeral=True)
         self.assertIn("this one may not", self.check()[1])
-        self.assertIn("which this identity may send", self.check("--auth=" + SUPERUSER)[1])
+        self.assertIn("which this identity may send", self.check(f"--auth={SUPERUSER}\n")[1])
         seal = ("cutover", "--zookeeper=" + self.zookeeper.connect)
         self.assert_fails(self.troupe.attempt(*seal, "--zookeeper-auth=some:one"), 2, "does not let this identity")
         self.assertIn("The seal would end", self.troupe.migrate(*seal, "--dry-run"))

@@ -165,9 +165,19 @@ class Credentials(SingleNodeTest):
         code, out, err = harness.run("top", "--node=http://" + web, login[0], "--auth=super:old\n")
         self.assertEqual((code, "A superuser" in out), (0, False), err)
 
+    def test_status_with_tls_has_findings_without_diag(self):
+        self.start(self.settings("digest", "old", http_tls="false") + '\nfour-letter-words = ["srvr"]')
+        command = ("status", f"--config-file={self.dir}/node.conf", f"--tls-ca={self.ca.file}")
+        harness.wait_until(lambda: "backup-not-configured" in harness.run(*command)[1], "the status has a finding")
+
+    def test_migrate_refuses_a_certificate_without_a_ca(self):
+        code, _, err = harness.run("migrate", "check", f"--zookeeper=127.0.0.1:{self.port}", f"--zookeeper-tls-certificate={self.dir}/old.pem")
+        self.assertEqual(code, 2)
+        self.assertIn("requires --zookeeper-tls-ca", err)
+
     def test_a_jaas_file_without_a_login_is_an_error(self):
         options = (f"--server=127.0.0.1:{self.port}", f"--jaas={self.write('', 'empty')}")
-        for command in ("cli", *options, "ls", "/"), ("export", *options):
+        for command in ("cli", *options, "ls", "/"), ("export", *options), ("migrate", "check", f"--zookeeper=127.0.0.1:{self.port}", options[1]):
             code, _, err = harness.run(*command)
             self.assertNotEqual(code, 0)
             self.assertIn("has no login", err)

@@ -27,6 +27,7 @@ client_options connection_options(const server_options& server) {
   result.tls = server.tls;
   for (const auto& identity : server.identities) result.identities.push_back({"digest", identity});
   apply_jaas_login({{"java.security.auth.login.config", server.jaas.string()}}, result.sasl);
+  if (!server.jaas.empty()) require_jaas_login(server.jaas.string(), result.sasl);
   return result;
 }
 

@@ -8,6 +8,7 @@
 #include "actors/mirror/protocol/recopy.hpp"
 #include "actors/operations/migration/advice.hpp"
 #include "actors/operations/migration/cut_over.hpp"
+#include "base/secret_file.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
@@ -230,7 +231,8 @@ CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
   command
       .add_option("--zookeeper-tls-certificate", to.tls.certificate,
                   "the client certificate for ZooKeeper, with its key")
-      ->type_name("FILE");
+      ->type_name("FILE")
+      ->needs("--zookeeper-tls-ca");
   return servers;
 }
 
@@ -238,6 +240,7 @@ void add_zookeeper_auth(CLI::App& command, migrate_options& o) {
   command.add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it differs from --auth")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_ZOOKEEPER_AUTH")
+      ->transform([](const std::string& text) { return password_text(text); })
       ->allow_extra_args(false);
 }
 
@@ -265,6 +268,7 @@ CLI::App* add_migrate_check(CLI::App& parent, migrate_options& o) {
   command->add_option("--auth", o.zookeeper.identities, "a digest identity, preferably the superuser; repeatable")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
+      ->transform([](const std::string& text) { return password_text(text); })
       ->allow_extra_args(false);
   command->add_option("--jaas", o.nodes.jaas, "logs in by SASL with the Client section of this JAAS file")
       ->type_name("FILE");
