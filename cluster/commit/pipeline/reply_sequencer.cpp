@@ -12,6 +12,8 @@ void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op
   const auto reserved_bytes = reads_.reserve_reply(client, op, body);
   client.queued_read_work += work;
   client.queue.push({waiting::kind::local, op, xid, std::string(body), false, client.creds, {}, work, reserved_bytes});
+  if (client.queue.front_number() < client.end_of_questions)
+    client.end_of_reads_behind_questions = client.queue.front_number() + client.queue.size();
 }
 
 void reply_sequencer::reject(connection& client, std::int32_t xid, zxid_t zxid, zk::err error, effects& fx) {

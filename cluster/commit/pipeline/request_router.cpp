@@ -32,6 +32,16 @@ bool reads_tree(zk::op op) {
          op != zk::op::remove_watches;
 }
 
+/// An actor answers in its own time, so a read behind an `ask` would see the later writes of its own connection.
+/// The end of the session does not wait, because the client gives it little time.
+bool would_overtake_read(const connection& client, std::string_view frame) {
+  if (client.queue.front_number() >= client.end_of_reads_behind_questions) return false;
+  jute::reader in(frame);
+  in.i32();  // xid
+  const auto op = static_cast<zk::op>(in.i32());
+  return op != zk::op::ask && op != zk::op::ping && op != zk::op::close_session && about(op).by != service::read;
+}
+
 }  // namespace
 
 bool request_router::is_blocked(const connection& client) const {
@@ -56,6 +66,7 @@ bool request_router::hold_connect_request(connection& client, std::string_view f
 
 bool request_router::hold_read(connection& client, std::string_view frame, frame_arrival arrival) {
   if (client.phase == connection::state::fresh) return hold_connect_request(client, frame);
+  if (would_overtake_read(client, frame)) return true;  // The reply to that read schedules the connection.
   // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
   const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
   if (!may_await_proposal && !to_.barrier.applies_to(client)) return false;
@@ -128,7 +139,10 @@ void request_router::on_request(connection& client, std::int32_t xid, zk::op op,
     if (is_confirmed_sync || is_linearizable_read(client, op, body)) return refuse_linearizable_read(client, xid, fx);
   }
   if (is_call(client, op, body)) return on_call(client, xid, op, body, fx);
-  if (op == zk::op::ask && on_actor_port(client.id)) return to_.questions.ask(client, xid, body, fx);
+  if (op == zk::op::ask && on_actor_port(client.id)) {
+    client.end_of_questions = client.queue.front_number() + client.queue.size() + 1;
+    return to_.questions.ask(client, xid, body, fx);
+  }
   const bool is_lone_check = op == zk::op::check && client.is_clickhouse;
   if (is_for_leader(about(op).by) || is_lone_check)
     return on_write(client, {waiting::kind::write, op, xid, {}}, body, fx);

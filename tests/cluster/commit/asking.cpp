@@ -55,6 +55,21 @@ TEST_CASE_FIXTURE(asking_fixture, "a question goes at once, with who asks; its a
   CHECK(r->rest().rest() == "no such actor");
 }
 
+TEST_CASE_FIXTURE(asking_fixture, "a read behind a question does not see a later write of its connection") {
+  a.send(op::ask, ask_body("audit", ""));
+  a.send(op::get_data, path_watch("/a"));
+  a.send(op::create, create_body("/a"));
+  e.commit();
+  outcome(e.questions.at(0).id, err::ok, "");
+  e.take_turn(ensemble::leader);
+  e.commit();
+  for (const auto expected : {err::ok, err::no_node, err::ok}) {
+    const auto answer = a.take();
+    REQUIRE(answer.has_value());
+    CHECK(answer->error() == expected);
+  }
+}
+
 TEST_CASE_FIXTURE(asking_fixture, "what is no Ask is told so in its place, and nobody is asked") {
   a.send(op::create, create_body("/a"));
   auto xid = a.send(op::ask, "ill-formed");
