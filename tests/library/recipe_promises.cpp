@@ -235,14 +235,19 @@ IN_EACH_CLIENT("a cache with a wrong password fails") {
   CHECK_THROWS_WITH(User(s.options).read_cache("/app"), Contains("permission denied"));
 }
 
-IN_EACH_CLIENT("the path of a lock goes with its last entry, and its parent stays") {
+IN_EACH_CLIENT("the path of a lock goes with its last entry only if it is a container") {
   site s;
   User user(s.options);
+  REQUIRE(user.try_lock({.path = "/kept"}));
+  s.other.set_data("/kept", "data").get();
+  user.release();
   for (const auto kind : {recipes::lock_kind::mutex, recipes::lock_kind::read, recipes::lock_kind::semaphore}) {
-    REQUIRE(user.try_lock({.path = "/locks/" + std::to_string(static_cast<int>(kind)), .kind = kind}));
+    REQUIRE(
+        user.try_lock({.path = "/locks/" + std::to_string(static_cast<int>(kind)), .kind = kind, .container = true}));
     user.release();
   }
   wait_until([&] { return s.children("/locks").empty(); });
+  CHECK(s.other.exists("/kept").get().stat.has_value());
 }
 
 IN_EACH_CLIENT("a lock has one holder while its sequence counter passes 2^31") {

@@ -12,13 +12,10 @@ class candidate_actor final : public recipe_actor, contender::port {
       : recipe_actor(cfg, std::move(client)),
         path_(o.line.path),
         who_(std::move(o.who)),
-        contender_(*this, *this, std::move(o.line), container_levels) {}
+        contender_(*this, *this, std::move(o.line)) {}
   const char* name() const override { return "troupe candidate"; }
 
  private:
-  /// Programs list the candidates, so the path stays when the last one has left.
-  static constexpr int container_levels = 0;
-
   caf::message_handler handlers() override {
     return {[this](const step_down&) { return on_step_down(); }, [this](const ask_leader&) { return on_ask(); }};
   }

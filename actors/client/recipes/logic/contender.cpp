@@ -12,7 +12,7 @@ constexpr std::chrono::milliseconds long_probe_interval{10'000};
 }  // namespace
 
 contender::contender(surroundings& out, port& p, settings s, int container_levels)
-    : out_(out), port_(p), settings_(std::move(s)), znode_owner_(out, container_levels) {}
+    : out_(out), port_(p), settings_(std::move(s)), znode_owner_(out, settings_.container ? container_levels : 0) {}
 
 void contender::enter() {
   wanted_ = true;

@@ -40,6 +40,8 @@ class contender {
     std::chrono::milliseconds time_to_stop{30'000};
     /// Optional, and true while the lock is held. An actor can read it during long work, while `lock_lost` waits in its mailbox.
     std::shared_ptr<std::atomic<bool>> held_flag{};
+    /// Creates a missing `path` as a container, which the ensemble deletes after its last entry, with its data and ACL.
+    bool container = false;
   };
   /// Called back last in an event: it may call the contender.
   class port {
@@ -56,6 +58,7 @@ class contender {
     ~port() = default;
   };
 
+  /// `container_levels` applies with `settings::container`.
   contender(surroundings&, port&, settings, int container_levels = 1);
 
   void enter();      ///< once it is out, or leaves: then behind that

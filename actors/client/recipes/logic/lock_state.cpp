@@ -37,7 +37,10 @@ lock_state::lock_state(surroundings& out, const lock_options& options, std::func
       on_lost_(std::move(on_lost)),
       entry_(out, *this, options_) {
   if (options.kind == lock_kind::semaphore)
-    gate_.emplace(*this, lock_options{child(options.path, "locks"), options.data, options.patience});
+    gate_.emplace(*this, lock_options{.path = child(options.path, "locks"),
+                                      .data = options.data,
+                                      .patience = options.patience,
+                                      .container = options.container});
 }
 
 void lock_state::acquire(std::chrono::milliseconds wait, acquire_handler then) {

@@ -90,7 +90,7 @@ struct locker {
         client(t.ensemble),
         kind(Kind == lock_kind::read && index == 1 ? lock_kind::write : Kind),
         weight(kind == lock_kind::read || kind == lock_kind::semaphore ? 1 : capacity),
-        lock(client, {.path = "/l", .kind = kind, .leases = kind == lock_kind::semaphore ? 2U : 1U},
+        lock(client, {.path = "/l", .kind = kind, .leases = kind == lock_kind::semaphore ? 2U : 1U, .container = true},
              [this] { stop_believing(); }) {
     client.on_session = [this](const auto& event) { lock.on_session(event); };
     const auto then = [this](std::int32_t code, const auto&, const auto&) { code == 0 ? work() : give_up(code); };
@@ -131,7 +131,7 @@ struct locker {
 /// Leads for three seconds in the end, whatever the errors.
 struct latch_user final : leader_latch::listener {
   static constexpr int count = 2;
-  latch_user(trial& all, int) : t(all), client(t.ensemble), latch(client, *this, {.path = "/e"}) {
+  latch_user(trial& all, int) : t(all), client(t.ensemble), latch(client, *this, {.path = "/e", .container = true}) {
     client.on_session = [this](const auto& event) { latch.on_session(event); };
     latch.start();
   }
