@@ -113,7 +113,9 @@ void manual_backup::find_commit_point() {
     return;
   }
   plan_.committed = recorded_commit_point(node);
-  for (int attempt = 0; attempt < commit_point_attempts && plan_.committed < plan_.logged; ++attempt) {
+  // A new ensemble serves a moment before it logs its first transaction.
+  const auto awaited = std::max<zxid_t>(plan_.logged, 1);
+  for (int attempt = 0; attempt < commit_point_attempts && plan_.committed < awaited; ++attempt) {
     env_.sleep_ms(commit_point_pause_ms);
     plan_.committed = recorded_commit_point(node);
   }
