@@ -63,7 +63,7 @@ class LaggingFollower(ProxiedFollowerTest):
         metrics.wait_until(lambda now: (now["lagging_learners"], now["learners"]) == (1, 2), "the slow node is catching up")
         wait_until(lambda: self.state_in_console() == "lagging", "the console shows the lag")
         self.ensemble.tool("transfer-leader", "--node=%d" % SLOW, "--dir=" + self.ensemble.directory, check=False)
-        log.assert_count("refused a membership change or leadership transfer: node %d " % SLOW, 1)
+        log.wait_for("refused a membership change or leadership transfer: node %d " % SLOW)
         self.assertEqual(self.ensemble.leader(), self.leader)
 
         self.limit_bandwidth(None)
