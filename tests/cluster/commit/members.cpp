@@ -162,11 +162,12 @@ TEST_CASE_FIXTURE(changing, "a leader binds all voters at first, and then each r
   CHECK(proposed_for({{1, 10}, {2, 20}, {3, 30}, {4, 40}}) == zab::instance_table{{{1, 10}, {2, 20}, {3, 30}}});
   CHECK(proposed_for({{1, 10}, {3, 31}}) == zab::instance_table{{{1, 10}, {2, 20}, {3, 31}}, {30}});
   CHECK(proposed_for({{1, 10}, {3, 31}}).bound.empty());
-  CHECK(proposed_for({{1, 10}, {3, 30}}).bound.empty());
+  // The earlier directory of node 3 returns.
+  CHECK(proposed_for({{1, 10}, {3, 30}}) == zab::instance_table{{{1, 10}, {2, 20}, {3, 30}}, {31}});
   CHECK(proposed_for({{1, 11}}).bound.empty());
 
   founded.members[1].observer = founded.members[2].observer = true;
   e.at(1).on_members(founded);
   CHECK(proposed_for({{1, 11}, {2, 20}}).bound.empty());
-  CHECK(proposed_for({{1, 11}, {2, 21}}) == zab::instance_table{{{1, 10}, {2, 21}, {3, 31}}, {30, 20}});
+  CHECK(proposed_for({{1, 11}, {2, 21}}) == zab::instance_table{{{1, 10}, {2, 21}, {3, 30}}, {31, 20}});
 }
