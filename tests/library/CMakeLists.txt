@@ -32,3 +32,5 @@ if(NOT TROUPE_SANITIZE)  # g++ cannot link libraries that have clang's sanitizer
 endif()
 add_library(library_temporaries OBJECT EXCLUDE_FROM_ALL temporaries.cpp)  # gives clang-tidy its compile command
 target_link_libraries(library_temporaries PRIVATE troupe_async)
+add_library(library_archive_app OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/release/client/app.cpp)  # likewise
+target_link_libraries(library_archive_app PRIVATE troupe_testing)
