@@ -313,7 +313,8 @@ TEST_CASE("each key that the table calls honoured is translated") {
       three_servers +
       std::string(
           "secureClientPort=2281\nsslQuorum=true\nssl.keyStore.location=k\nssl.trustStore.location=t\n"
-          "ssl.quorum.keyStore.location=k\nssl.quorum.trustStore.location=t\nmetricsProvider.httpPort=7000\n");
+          "ssl.quorum.keyStore.location=k\nssl.quorum.trustStore.location=t\nmetricsProvider.httpPort=7000\n"
+          "metricsProvider.httpsPort=7001\nmetricsProvider.ssl.trustStore.location=t\n");
   for (const auto& row : zoo::key_rows()) {
     std::istringstream names{std::string(row.names)};
     for (std::string key; row.what == zoo::verdict::honoured && names >> key;) {
