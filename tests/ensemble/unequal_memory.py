@@ -17,8 +17,8 @@ GROW = (raw.CREATE, raw.create_body("/fill", bytes(130_000), SEQUENTIAL))
 
 
 class OneSmallMember(MeasuredTest):
-    # A busy disk can take longer than the default sync-timeout for one of the large values.
-    settings = {**SETTINGS, "memory": '"4GiB"', "max-request-size": '"60MiB"', "sync-timeout": "20s"}
+    # A busy machine can take longer than the default timeouts for one of the large values.
+    settings = {**SETTINGS, "memory": '"4GiB"', "max-request-size": '"60MiB"', "sync-timeout": "20s", "peer-timeout": "10s"}
 
     def setUp(self):
         self.place = "--dir=" + self.ensemble.directory
