@@ -15,10 +15,12 @@ using namespace troupe::extension;
 volatile int zero = 0;
 char* volatile nowhere = reinterpret_cast<char*>(16);
 
-std::size_t recurse(request_context* tree) {
+__attribute__((noinline)) std::size_t recurse(request_context* tree) {
+  // Large frames exhaust the stack well within the time limit, also in an optimized build.
+  volatile std::size_t frame[256];
   if (tree != nullptr) tree->exists("/");
-  volatile std::size_t result = zero == 0 ? recurse(tree) : 0;
-  return result + 1;
+  frame[zero] = zero == 0 ? recurse(tree) : 0;
+  return frame[zero] + 1;
 }
 
 void overrun() {
