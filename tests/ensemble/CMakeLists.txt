@@ -39,6 +39,8 @@ if(TARGET troupe)
     troupe_test_needs(ensemble/resident_memory chaos_fault_shim)
     troupe_python_test(ensemble full_node.py $<TARGET_FILE:chaos_fault_shim>)
     troupe_test_needs(ensemble/full_node chaos_fault_shim)
+    # These write gigabytes, which takes minutes on a slow disk.
+    set_tests_properties(ensemble/unequal_memory ensemble/resident_memory ensemble/full_node PROPERTIES TIMEOUT 1200)
     troupe_python_test(ensemble bad_disks.py $<TARGET_FILE:chaos_fault_shim>)
     troupe_test_needs(ensemble/bad_disks chaos_fault_shim)
     troupe_python_test(ensemble findings.py $<TARGET_FILE:chaos_fault_shim>)
