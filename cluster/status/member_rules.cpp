@@ -147,6 +147,7 @@ bool diagnose_edited_files(const ensemble_view& view, std::vector<finding>& out)
     found.remedies.push_back({"Stop no node until the leader has made the change.", "", {action::wait}});
   auto undo = write_members(view, edit->node, view.members);
   undo.text.insert(0, "If the edit was a mistake, undo it on " + node_text(edit->node) + ". ");
+  undo.step = {action::update_members_file, {edit->node}};
   found.remedies.insert(looks_like_mistake(view, *edit) ? found.remedies.begin() : found.remedies.end(),
                         std::move(undo));
   out.push_back(std::move(found));
