@@ -19,6 +19,7 @@ enum class problem_kind : std::uint8_t {
   key_mismatch,
   disk_space,
   damaged_backup,
+  unreachable_here,  ///< only in the status of a node that could not take over the backups
 };
 
 /// The first running lease of another ensemble that a worker has found since the ensemble last held the lease.
