@@ -54,6 +54,8 @@ class environment {
   virtual void release_memory() const {}
   /// The identity of the restored, imported or standalone data that this node started with.
   virtual zab::history_identity inherited_history() const { return {}; }
+  /// For the founding record of a recovered ensemble.
+  virtual std::uint8_t wanted_voters() const { return 0; }
 };
 
 }  // namespace troupe::actors

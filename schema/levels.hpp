@@ -90,6 +90,7 @@ inline constexpr level_row level_table[] = {
     {"Change.op: ClickHouse", 5},
     {"StateMeta.nextSerial: local", 5},  // cluster/tree/tree_sum.hpp
     {"EnsembleIdentity.ancestors", 5},
+    {"EnsembleIdentity.wantedVoters", 5},  // an older leader only does not promote spares
     {"Ancestor.id", 5},
     {"Ancestor.branchZxid", 5},
     {"EnsembleIdentity.bound", 6},

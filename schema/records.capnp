@@ -65,6 +65,7 @@ struct EnsembleIdentity {
   ancestors @4 :List(Ancestor);  # the histories whose data the ensemble was founded on, the parent first
   bound @5 :List(NodeInstance);  # cluster/members/instances.hpp
   retired @6 :List(UInt64);
+  wantedVoters @7 :UInt8;  # cluster/members/membership.hpp
 }
 
 struct NodeInstance {

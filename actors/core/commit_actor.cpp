@@ -274,7 +274,10 @@ bool commit_actor::apply(zab::local_op& op) {
   } else if (auto* r = std::get_if<zab::role_change>(&op)) {
     role_ = r->mirrors() ? commit::role::looking : r->role;  // Backups begin when the history is the ensemble's own.
     epoch_ = r->epoch;
-    if (role_ == commit::role::leading && proposed_ensemble_id_ != 0) inherited_ = env_.inherited_history();
+    if (role_ == commit::role::leading && proposed_ensemble_id_ != 0) {
+      inherited_ = env_.inherited_history();
+      wanted_voters_ = env_.wanted_voters();
+    }
     if (role_ == commit::role::leading)
       processor_.set_epoch_id(std::max<epoch_id>(static_cast<epoch_id>(env_.random_number()), 1));
     processor_.on_role(r->role, effects_, r->epoch, r->mirrors(), r->transfers);
@@ -361,6 +364,7 @@ void commit_actor::found_ensemble() {
   const auto applied = processor_.database().zxid();
   zab::ensemble_identity identity{proposed_ensemble_id_, 0, env_.wall_ms(), !settings_.marked_new && applied == 0};
   if (applied != 0) identity.ancestors = inherited_.child(identity.id, applied).ancestors;
+  identity.wanted_voters = wanted_voters_;
   processor_.found_ensemble(identity, effects_);
 }
 

@@ -133,6 +133,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   commit::roll_call releases_;
   std::uint64_t proposed_ensemble_id_ = 0;  ///< 0: the ensemble needs none from us
   zab::history_identity inherited_;         ///< the parent of that ensemble
+  std::uint8_t wanted_voters_ = 0;          ///< for its founding record
   level_t announced_level_ = 0;
   io::rate_limit level_warnings_{10'000};
   persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;

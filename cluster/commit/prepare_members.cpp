@@ -59,6 +59,24 @@ std::vector<zab::member> moved_members(const ensemble_view& ensemble) {
   return next;
 }
 
+/// The members with a vote for one more spare machine, or none if no vote is vacant or no observer is in sync.
+std::vector<zab::member> with_promoted_spare(const ensemble_view& ensemble) {
+  const auto& now = ensemble.members;
+  if (now.identity.wanted_voters == 0 || now.voters() >= now.identity.wanted_voters) return {};
+  if (ensemble.changing || !now.former.empty()) return {};
+  const auto spare = std::ranges::find_if(now.members, [&](const zab::member& one) {
+    return one.observer && std::ranges::count(ensemble.in_step, one.id) != 0;
+  });
+  if (spare == now.members.end()) return {};
+  auto next = ensemble.shown();
+  for (auto& one : next.members) {
+    if (one.id == spare->id) one.observer = false;
+    if (one.clients.port == 0 && ensemble.clients.contains(one.id)) one.clients = ensemble.clients.at(one.id);
+  }
+  if (!next.quorum(ensemble.in_step)) return {};
+  return next.members;
+}
+
 /// Whether a server line is valid in ZooKeeper, whose ids have 64 bits, and has an id that no node can have.
 bool has_oversized_id(const members::change_request& wanted) {
   constexpr std::string_view prefix = "server.";
@@ -159,7 +177,8 @@ std::string preparation::begin_member_change(const request_view& request, std::v
   if (auto why = members::why_unreadable(now) + members::why_unreadable(after); !why.empty()) return why;
   const auto joint = zab::between(now, after.members);
   const bool binds = now.identity.id != 0 && ensemble.binds_instances && can_bind(ensemble, joint);
-  const auto identity = binds ? with_instances(ensemble, joint) : now.identity;
+  auto identity = binds ? with_instances(ensemble, joint) : now.identity;
+  if (after.members != with_promoted_spare(ensemble)) identity.wanted_voters = 0;
   ensemble.proposed_instances = identity.instances;
   const auto text = members::to_config(after);
   const auto node = pending_.look(config_path);
@@ -203,6 +222,8 @@ void preparation::bind_instances(level_t applied_level, std::int64_t now_ms, std
   ensemble.binds_instances = applied_level >= level_since("EnsembleIdentity.bound");
   if (auto moved = moved_members(ensemble); !moved.empty())
     refusal_ = begin_member_change({}, std::move(moved), now_ms, out);
+  if (auto promoted = with_promoted_spare(ensemble); !promoted.empty())
+    refusal_ = begin_member_change({}, std::move(promoted), now_ms, out);
   const auto& now = ensemble.members;
   if (!ensemble.binds_instances || now.identity.id == 0 || ensemble.changing || !now.former.empty()) return;
   const auto is_unbound = [&](const auto& one) { return lacks_binding(ensemble, now, one); };

@@ -40,6 +40,7 @@ zab::ensemble_identity read_identity(wire::EnsembleIdentity::Reader from) {
   for (const auto one : from.getAncestors()) identity.ancestors.push_back({one.getId(), one.getBranchZxid()});
   for (const auto one : from.getBound()) identity.instances.bound.push_back({one.getNode(), one.getInstance()});
   for (const auto instance : from.getRetired()) identity.instances.retired.push_back(instance);
+  identity.wanted_voters = from.getWantedVoters();
   return identity;
 }
 
@@ -48,6 +49,7 @@ void write_identity(wire::EnsembleIdentity::Builder to, const zab::ensemble_iden
   to.setSince(identity.since);
   to.setCreatedMs(identity.created_ms);
   to.setAutomatic(identity.automatic);
+  to.setWantedVoters(identity.wanted_voters);
   auto ancestors = to.initAncestors(static_cast<unsigned>(identity.ancestors.size()));
   for (unsigned index = 0; index < ancestors.size(); ++index) {
     ancestors[index].setId(identity.ancestors[index].id);

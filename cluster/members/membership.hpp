@@ -34,7 +34,10 @@ struct ensemble_identity {
   std::int64_t created_ms = 0;
   bool automatic = false;  ///< Founded by nodes without data that the operator had not marked as new.
   std::vector<ancestor> ancestors{};
-  instance_table instances{};  ///< The only part that later records change.
+  // Later records change only the following.
+  instance_table instances{};
+  /// After a recovery: while there are fewer voters, an observer gets a vote once it is in sync. Any other change of members ends that.
+  std::uint8_t wanted_voters = 0;
 
   history_identity history() const { return {id, ancestors}; }
   std::string text() const;  ///< The id as 16 hexadecimal digits.

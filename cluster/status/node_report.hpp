@@ -11,6 +11,7 @@
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
+#include "schema/epoch_chain.hpp"
 #include "schema/levels.hpp"
 
 namespace troupe::status {
@@ -155,6 +156,10 @@ struct node_report {
   // ---- members-from-file (cluster/members/members_file.hpp)
   std::vector<zab::member> listed_members{};  ///< empty: the key is off
   bool members_edited = false;
+
+  // ---- not sent to peers
+  epoch_t accepted_epoch = 0;
+  epoch_chain epochs{};
 
   bool is_complete() const { return !release.empty(); }
   /// It belongs to a working quorum. Read-only mode and mirroring do not count.

@@ -50,6 +50,8 @@ node_report report_replication(node_id self, const zab::zab_peer& peer, std::int
   report.role = replication_role(self, peer);
   report.leader = report.has_leader() ? peer.leader() : node_id{0};
   report.epoch = peer.current_epoch();
+  report.accepted_epoch = peer.accepted_epoch();
+  report.epochs = peer.epochs();
   report.zxid = peer.delivered();
   report.last_logged = peer.last_logged();
   report.data = peer.data();

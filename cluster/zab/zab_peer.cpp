@@ -362,6 +362,7 @@ std::uint64_t zab_peer::voters_free_memory_bytes() const { return impl_->self.vo
 const health::member_memories& zab_peer::memories() const { return impl_->self.memories; }
 epoch_t zab_peer::accepted_epoch() const { return impl_->self.accepted_epoch; }
 epoch_t zab_peer::current_epoch() const { return impl_->self.current_epoch; }
+const epoch_chain& zab_peer::epochs() const { return impl_->self.epochs; }
 commit::role zab_peer::role() const { return impl_->self.role; }
 node_id zab_peer::leader() const { return impl_->self.leader; }
 const membership& zab_peer::members() const { return impl_->self.ensemble(); }

@@ -129,6 +129,7 @@ class zab_peer {
   const health::member_memories& memories() const;
   epoch_t accepted_epoch() const;
   epoch_t current_epoch() const;
+  const epoch_chain& epochs() const;  ///< of what is committed
   commit::role role() const;
   node_id leader() const;
   const membership& members() const;
