@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "persistence/directory/older_copies.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/slot_file.hpp"
 
@@ -135,6 +136,7 @@ bool is_of_another_member(const std::filesystem::path& directory, const std::str
 
 void reassign_directory(const std::filesystem::path& directory, node_id self) {
   const auto former_owner = owner_of(directory);
+  mark_borrowed(directory, static_cast<node_id>(slot_file::peek(directory / "identity").value()[1]));
   // The directory's own identity comes last, so that the next start repeats an interrupted run.
   for (const auto& part : {directory / "log", directory / "state", directory}) {
     if (owner_of(part) != former_owner) continue;
@@ -144,6 +146,7 @@ void reassign_directory(const std::filesystem::path& directory, node_id self) {
     both.write(identity, true);
     both.write(identity, true);
   }
+  return_borrowed(directory, self);
 }
 
 std::string foreign_part(const std::filesystem::path& directory) {

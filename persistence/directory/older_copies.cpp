@@ -16,7 +16,7 @@ std::filesystem::path reached_of(const std::filesystem::path& directory) { retur
 
 bool is_copy(const std::filesystem::path& directory, medium& on) {
   const auto said = read_hint(original_of(directory), on);
-  if (said.size() != sizeof(std::uint64_t)) return false;
+  if (said.size() != sizeof(std::uint64_t)) return said.size() > sizeof(std::uint64_t);
   const auto then = number_at<std::uint64_t>(said, 0);
   // A file system that told then, and does not now, is another one.
   return then != 0 && then != on.birth(original_of(directory));
@@ -29,6 +29,20 @@ void mark_original(const std::filesystem::path& directory, medium& on) {
   write_hint(*mark, stored_form(on.birth(name)));
   mark->sync();
   on.sync_directory(name.parent_path());
+}
+
+void mark_borrowed(const std::filesystem::path& directory, node_id owner, medium& on) {
+  if (is_copy(directory, on)) return;
+  const auto name = original_of(directory);
+  const auto mark = on.open(name, medium::mode::create);
+  write_hint(*mark, stored_form(on.birth(name)) + stored_form(owner));
+  mark->sync();
+  on.sync_directory(name.parent_path());
+}
+
+void return_borrowed(const std::filesystem::path& directory, node_id self, medium& on) {
+  const auto name = original_of(directory);
+  if (read_hint(name, on) == stored_form(on.birth(name)) + stored_form(self)) mark_original(directory, on);
 }
 
 std::string advice_on_copy(const std::filesystem::path& directory) {

@@ -4,6 +4,7 @@
 ///
 ///   DIR/log/original   u64: when the file system made this very file. No program can give a copy the same time. It is made
 ///                      anew at each start, so that a copy that is written over it does not fit either.
+///                      A u8 follows if another node has taken these files: the id of the node whose original they are.
 ///   DIR/log/reached    for each voter u8 id, i64 zxid: cluster/zab/voters_reach.hpp. It tells of others whose disk was put back
 ///                      to a snapshot, which keeps the times of files.
 ///
@@ -22,6 +23,10 @@ namespace troupe::persistence {
 bool is_copy(const std::filesystem::path& directory, medium& = system_medium());
 /// These files have all that the node has acknowledged.
 void mark_original(const std::filesystem::path& directory, medium& = system_medium());
+/// Before another node takes the directory of `owner`. A clone of a block device counts as a copy only through this.
+void mark_borrowed(const std::filesystem::path& directory, node_id owner, medium& = system_medium());
+/// If the files were only borrowed from `self`, as after a mistyped id, they are its original again.
+void return_borrowed(const std::filesystem::path& directory, node_id self, medium& = system_medium());
 /// For the operator of a copy that has other voters beside it.
 std::string advice_on_copy(const std::filesystem::path& directory);
 

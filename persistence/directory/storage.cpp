@@ -12,6 +12,7 @@
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/instance_file.hpp"
+#include "persistence/directory/known_members.hpp"
 #include "persistence/directory/member_memory_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/origin.hpp"
@@ -164,10 +165,10 @@ storage open_storage(const storage_settings& s) {
     }
   };
   // ZooKeeper's operators seed a node with a copy of another node's files. As a copy it gets a new instance id, and is not
-  // trusted to have all that this node has acknowledged. An original with another id is a mistake in the configuration.
+  // trusted to have all that this node has acknowledged. That also makes a mistyped id harmless.
   const auto is_seeded = [&] {
     return !s.decides_alone && is_of_another_member(s.directory, s.ensemble, s.self) &&
-           is_copy(s.directory, system_medium());
+           (is_copy(s.directory) || (read_known_members(s.directory) && std::filesystem::exists(s.directory / "log")));
   };
   if (check_directory(s.directory)) {
     refuse_unfinished(s.directory);

@@ -3,7 +3,7 @@
 import shutil
 
 import harness
-from scenario import DiskSnapshot, EditScenario
+from scenario import DiskSnapshot, EditScenario, hide_copy
 
 
 class Repairs(EditScenario):
@@ -41,9 +41,22 @@ class Repairs(EditScenario):
         ensemble = self.ensemble_with_data()
         ensemble.kill(3)
         DiskSnapshot(ensemble, 1).copy_to(ensemble, 3)
+        hide_copy(ensemble, 3)
         ensemble.reset_configuration(3)
         ensemble.up(3)
         self.assert_survives(ensemble, 1)
+
+    def test_a_mistyped_id_is_corrected_while_another_server_is_down(self):
+        ensemble = self.ensemble_with_data()
+        ensemble.stop()
+        (ensemble.data(1) / "myid").write_text("3\n")
+        ensemble.start(1)
+        ensemble.wait_for(lambda: harness.four_letter_word(ensemble.address(3), "ruok"), "the node runs with the wrong id")
+        ensemble.stop(1)
+        ensemble.reset_configuration(1)
+        ensemble.nodes = [1, 2]
+        ensemble.up()
+        self.assert_children(ensemble, "/app", ["before"])
 
     def test_all_servers_are_restored_from_the_directory_of_one(self):
         ensemble = self.ensemble_with_data()

@@ -66,6 +66,11 @@ class DiskSnapshot:
         return ensemble.data(node)
 
 
+def hide_copy(ensemble: ZooServers, node: int) -> None:
+    """As on a clone of a block device, nothing shows that the files are a copy."""
+    (ensemble.data(node) / "troupe/log/original").unlink(missing_ok=True)
+
+
 @unittest.skipIf(SERVER is zoo_servers.ZooKeeper and not zoo_servers.installed, "needs java and Debian's package zookeeper")
 class Scenario(unittest.TestCase):
     def run(self, result: unittest.TestResult) -> None:

@@ -32,6 +32,7 @@
 #include "tools/commands/common/node_source.hpp"
 #include "tools/commands/node/crash_message.hpp"
 #include "tools/commands/node/log_sink.hpp"
+#include "tools/commands/node/lone_clone.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -194,13 +195,14 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   fit_threads(config);
   int code = 2;
   try {
+    detach_lone_clone(config);
     code = run_node(config, caf, source);
   } catch (const std::exception& e) {
     spdlog::shutdown();
     log_directly(config, spdlog::level::err, e.what());
     return 2;
   }
-  if (code == starts_again) spdlog::info("restarting to repair the data");
+  if (code == starts_again) spdlog::info("restarting to repair, replace or fence the data");
   spdlog::shutdown();
   if (code != starts_again) return code;
   start_again();
