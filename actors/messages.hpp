@@ -448,6 +448,7 @@ struct fatal {
   std::string why;
   persistence::damage damage = persistence::damage::none;  ///< of its data: it may restart and repair the data
   std::string corruption{};  ///< with `damage`: `why` without the remedy for a node that cannot repair itself
+  bool restarts = false;     ///< although its data is intact
 };
 
 /// Node actors -> supervisor, after `shut_down`: the sessions of the custom actors are closed.

@@ -87,6 +87,7 @@ inline constexpr level_row level_table[] = {
     {"Introduction.members", 5},
     {"Introduction.serving", 5},
     {"Introduction.epochs", 5},
+    {"Introduction.moving", 5},
     {"Change.op: ClickHouse", 5},
     {"StateMeta.nextSerial: local", 5},  // cluster/tree/tree_sum.hpp
     {"EnsembleIdentity.ancestors", 5},

@@ -98,6 +98,8 @@ struct NodeReport {
   forks @62 :List(UInt8);
   expectedAt @60 :Text;
   listedAt @61 :Text;
+  fencedBy @63 :UInt8;
+  standbyLagMs @64 :Int64 = -1;
 
   connections @21 :UInt64;
   sessions @22 :UInt64;

@@ -74,6 +74,7 @@ struct Introduction {
   members @0 :Record;          # the speaker's last committed members record, which has the ensemble's identity
   serving @1 :Bool;            # the speaker follows an established leader, or is one
   epochs @2 :Text;             # of its committed history (cluster/members/history_relation.hpp); empty below level 7
+  moving @3 :Bool;             # the speaker is a clone or has moved, so the addresses in `members` are not to be used
 }
 
 struct Reach {

@@ -413,7 +413,7 @@ void ensemble::start(node_id id) {
   if (n.up || n.refused || n.forsaken || !n.in_service) return;
   choose_release(n);
   const auto file = config_of(id);
-  const auto config = with_known_members(file, n.on_disk.medium());
+  auto config = with_known_members(file, n.on_disk.medium());
   const auto settings = shrunk(storage_of(config));
   persistence::storage opened;
   auto errors = n.on_disk.errors();
@@ -451,6 +451,7 @@ void ensemble::start(node_id id) {
   world_.count("node start");
   world_.trace([&] { return "node " + std::to_string(id) + " starts"; });
   auto links = links_of(file, config, opened, n.on_disk.medium());
+  if (links.fresh) config.fenced_by = 0;
   links.timeout_ms = world_.set.link_timeout_ms;
   n.port.emplace(std::move(links), file, n.host, world_.now_ms());
   n.decides_alone = settings.decides_alone;
@@ -680,6 +681,14 @@ bool ensemble::shake_hands(node& a, node& b) {
 
 void ensemble::pass_on_news(node& n) {
   const auto news = n.port->take_news();
+  if (news.fenced) {
+    world_.count("node fenced");
+    if (belongs(n.id))
+      world_.breach("old_site_fenced", "node " + std::to_string(n.id) + " is fenced without a recovery");
+    crash(n.id, false);
+    world_.after(1000, [this, id = n.id] { start(id); });
+    return;
+  }
   if (!news.joined_history) return;
   for (const auto other : ids_) {
     if (other == n.id) continue;

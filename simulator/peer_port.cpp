@@ -58,7 +58,12 @@ bool peer_port::greet(peer_port& acceptor, std::int64_t now_ms) {
   // As port_mover::take_expected_address.
   if (file_.peer_address && file_.peer_address->port == ours.said.expects_us_at.port)
     listening_.port = ours.said.expects_us_at.port;
-  if (refuses(answered, ours)) return false;
+  if (refuses(answered, ours)) {
+    joining_ = true;
+    news_.fenced |= rules_.is_fenced_by(ours, now_ms);
+    joining_ = false;
+    return false;
+  }
   join(ours);
   return !refuses(heard, theirs);
 }

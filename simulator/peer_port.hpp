@@ -29,6 +29,7 @@ class peer_port {
   /// What the real peer connections send to the broadcast actor.
   struct news {
     bool joined_history = false;
+    bool fenced = false;
   };
   news take_news() { return std::exchange(news_, {}); }
   /// Every host that the node has dialed or tried to listen at.

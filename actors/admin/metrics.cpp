@@ -88,6 +88,13 @@ double seconds_since(std::int64_t began_ms, std::int64_t now_ms) {
   return began_ms < 0 || began_ms > now_ms ? 0.0 : static_cast<double>(now_ms - began_ms) / 1000;
 }
 
+double standby_lag_seconds(input in) {
+  if (!in.stats.members.is_observer()) return 0;
+  const auto shown = in.stats.status.get();
+  const auto* own = shown ? shown->view.report_of(shown->view.self) : nullptr;
+  return own == nullptr || own->standby_lag_ms < 0 ? -1 : static_cast<double>(own->standby_lag_ms) / 1000;
+}
+
 // ---- Operations
 
 /// The NAME of the metric op_count_NAME; empty if the operation is not counted. The switch has no default, so that the
@@ -491,6 +498,10 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.mirror.in_doubt); }},
       {"mirror_zookeeper_is_back", kind::gauge, troupe, mirrors, "1 if ZooKeeper has had a leader since the cut-over",
        [](input in) { return value_of(in.stats.mirror.zookeeper_is_back); }},
+      // Standby
+      {"standby_lag_seconds", kind::gauge, troupe, ensemble,
+       "How far an observer is behind its leader at most; -1 if unknown, 0 on a voter",
+       [](input in) { return value_of(standby_lag_seconds(in)); }},
       // Leader
       {"leader_uptime", kind::gauge, zookeeper, leader, "Time since this node became the leader (ms)",
        [](input in) { return value_of(in.now_ms - in.stats.leading_since_ms); }},

@@ -88,6 +88,8 @@ status_value node_value(const status::ensemble_view& view, const status::node_en
   to["sync"] = null_unless(sync != status::sync_state::unknown, status::name_of(sync));
   to["zxid"] = null_unless(zxid.has_value(), to_hex(zxid.value_or(0)));
   to["lag"] = null_unless(lag.has_value(), lag.value_or(0));
+  const auto standby_lag_ms = node.report ? node.report->standby_lag_ms : -1;
+  to["standby_lag_ms"] = null_unless(standby_lag_ms >= 0, standby_lag_ms);
   to["known_level"] = null_if_zero(node.known_level);
   add_reported_values(to, node);
   to["safe_to_stop"] = status::safe_to_stop(view, node.id).safe;

@@ -97,6 +97,7 @@ struct node_config {
   std::optional<endpoint> peer_address;
   std::vector<member_config> members;  ///< sorted by id; empty for a standalone node
   bool moved = false;                  ///< not a key: zab::membership::moved, after take_members
+  node_id fenced_by = 0;               ///< not a key: persistence::read_fence
   bool auto_bootstrap{};
   std::filesystem::path link_secret;
   std::filesystem::path second_link_secret;

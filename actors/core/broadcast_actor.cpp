@@ -52,14 +52,16 @@ caf::behavior broadcast_actor::make_behavior() {
 
 zab::zab_settings broadcast_actor::zab_settings_now() const {
   auto result = settings_.zab;
-  if (settings_.callers_expected_ms)
-    result.callers_expected_until_ms = env_.monotonic_ms() + *settings_.callers_expected_ms;
+  if (!settings_.callers_expected_ms) return result;
+  result.callers_expected_until_ms = env_.monotonic_ms() + *settings_.callers_expected_ms;
+  result.members_dialed_by_ms = env_.monotonic_ms() + zab::first_dials_ms(*settings_.callers_expected_ms);
   return result;
 }
 
 caf::behavior broadcast_actor::begin_zab() {
   peer_.on_state_store_alive();  // It has just been loaded, and may hang before its first report.
-  if (!peer_.mending()) to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), {}});
+  if (!peer_.mending() && !settings_.zab.fenced)
+    to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), {}});
   return inbox::receive(
       [this](boxed<msg::proposals>& m) {
         if (m->epoch != serving_) return;

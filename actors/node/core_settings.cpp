@@ -29,6 +29,7 @@ zab::zab_settings zab_settings_of(const node_config& c, zab::instance_id instanc
   s.max_counter = c.max_counter;
   s.answer_timeout_ms = c.answer_timeout_ms;
   s.gather_timeout_ms = c.gather_timeout_ms;
+  s.fenced = c.fenced_by != 0;
   s.auto_bootstrap = c.auto_bootstrap;
   // Without a quorum, a node in read-only mode must find on its own disk all that it has served before a restart.
   s.delivers_before_sync = !c.read_only_mode;
@@ -108,7 +109,7 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   s.allows_reconfig = c.reconfig;
   read_accounts(c, s);
   s.nonce_secret = random_bytes();
-  if (c.read_only_mode) s.read_only_after_ms = std::max(c.tick_ms, shortest_search_ms);
+  if (c.read_only_mode && c.fenced_by == 0) s.read_only_after_ms = std::max(c.tick_ms, shortest_search_ms);
   for (const auto& actor : c.actors)
     if (is_leader_only(actor)) s.leader_only_actors.push_back(actor.name);
   s.linearizable_reads = c.linearizable_reads;

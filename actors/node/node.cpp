@@ -340,7 +340,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   const auto types = open_node_types(config);
   signals on_signal;
   accept_data_shared_with_observers(config);
-  auto data = open_node_data(given, config);  // It holds the lock of the data directory until all actors have ended.
+  auto data = open_node_data(given, config);   // It holds the lock of the data directory until all actors have ended.
+  if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
   if (config.backup.on() && backup::is_drill(data.links.mark)) {
     spdlog::warn("this node belongs to a restore drill (restore --drill), so the key `backup` is ignored");
     config.backup = {};

@@ -5,6 +5,7 @@
 #include "actors/peer/admission.hpp"
 #include "cluster/zab/member_history.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/fence_file.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/known_members.hpp"
 #include "persistence/directory/origin.hpp"
@@ -14,6 +15,7 @@ namespace troupe::actors {
 node_config with_known_members(node_config config, persistence::medium& on) {
   if (const auto known = persistence::read_usable_members(config.data_dir, config.membership(), on))
     config.take_members(*known);
+  config.fenced_by = persistence::read_fence(config.data_dir, on);
   return config;
 }
 
@@ -33,7 +35,7 @@ persistence::storage_settings storage_of(const node_config& c) {
   s.directory = c.data_dir;
   s.ensemble = c.ensemble;
   s.self = c.id;
-  s.decides_alone = c.membership().quorum({c.id});
+  s.decides_alone = c.membership().quorum({c.id}) && c.fenced_by == 0;
   s.standalone = !c.peer_address && !c.moved;
   s.heals = !s.decides_alone;
   s.map_size_bytes = c.map_size_bytes;
@@ -74,6 +76,10 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
     persistence::write_mark(directory, mark, on);
     persistence::write_history_file(directory, joined, on);
   };
+  if (c.fenced_by == 0 || o.fresh)
+    o.store_fence = [directory = c.data_dir, &on](std::uint64_t ensemble_id, node_id recovered) {
+      persistence::write_fence(directory, ensemble_id, recovered, on);
+    };
   return o;
 }
 

@@ -122,6 +122,8 @@ void status_actor::on_replication_state(msg::replication_state& now) {
   add_statistics(local.own);
   compare_file(local);
   add_links(local, now.connected);
+  const auto lag_ms = standby_lag_.measure_ms(local.own.last_logged, env_.monotonic_ms());
+  if (!local.members.votes(config_.id)) local.own.standby_lag_ms = lag_ms;
   if (now.connected.any()) {
     msg::peer_send out;
     out.frames.push_back({msg::peer_send::everyone, msg::channel::status, status::encode(local.own)});
@@ -196,6 +198,10 @@ void status_actor::on_report(const msg::peer_frame& frame) {
                        before->members_edited != report.members_edited ||
                        !std::ranges::equal(before->links, report.links, {}, connected, connected);
   links_[frame.from].on_report(config_.id, report, env_.monotonic_us());
+  // The report may have waited in a send queue, for at most a round trip.
+  if (const auto* link = shown ? shown->view.link_of(config_.id, frame.from) : nullptr;
+      link != nullptr && report.leads())
+    standby_lag_.on_leader_report(report.zxid, now_ms - link->round_trip_us / 1000);
   tracker_.on_report(frame.from, std::move(report), now_ms);
   if (is_news) publish();
 }
@@ -208,6 +214,7 @@ void status_actor::add_identity(status::node_report& report) const {
   report.max_level = config.max_level;
   report.ensemble_level = static_cast<level_t>(stats.ensemble_level.load());
   report.deployed = deployed_;
+  report.fenced_by = config.fenced_by;
   report.client_address = stats.members.own_addresses().clients;
   report.http_address = {config.http_address, config.http_port};
   if (const auto* own = listed_.find(config.id)) report.listed_at = own->address;

@@ -18,6 +18,7 @@
 #include "actors/node/start_record.hpp"
 #include "cluster/status/own_report.hpp"
 #include "cluster/status/refusal_meter.hpp"
+#include "cluster/status/standby_lag.hpp"
 #include "cluster/status/tracker.hpp"
 
 namespace troupe::actors {
@@ -59,6 +60,7 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   status::deployment deployed_;
   zab::membership listed_;
   members::edit_detector edits_;
+  status::standby_lag standby_lag_;
   status::tracker tracker_;
   status::rate_meter rates_;
   status::refusal_meter refusals_;

@@ -62,6 +62,10 @@ caf::behavior supervisor::make_behavior() {
   });
   return inbox::receive(
       [this](boxed<msg::fatal>& m) {
+        if (m->restarts) {
+          spdlog::warn(m->why);
+          return stop(was_told_to_stop_ ? 0 : starts_again);
+        }
         const bool repairs = m->damage != persistence::damage::none && !decides_alone_;
         if (!stopping_) log_reason_for_stop(*m, repairs);
         stop(1);

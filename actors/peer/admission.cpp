@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/backup/drill_mark.hpp"
+
 namespace troupe::peer {
 
 void take_membership(options& own, const zab::membership& now) {
@@ -31,6 +33,11 @@ bool join_history(options& own, const hello_result& peer) {
   own.mark = peer.mark;
   own.history = peer.history;
   return true;
+}
+
+bool has_superseded_us(const options& own, const hello_result& peer) {
+  return !peer.mark.empty() && !backup::is_drill(peer.mark) && peer.ensemble_id != 0 &&
+         peer.history.descends_from(own.ensemble_id);
 }
 
 bool replaces_connection(const options& own, const hello_result& peer, zab::instance_id connected, bool peer_dialled) {

@@ -13,6 +13,9 @@ bool would_join(const options&, const hello_result& peer);
 /// Stores the peer's history as ours, if this node would join it. True: the connections to all other peers must be closed.
 bool join_history(options&, const hello_result& peer);
 
+/// Whether a recovery or a restore has made the peer's ensemble from ours, and that ensemble has begun to serve. A drill does not count.
+bool has_superseded_us(const options&, const hello_result& peer);
+
 /// Whether a new connection may take the place of the one that the same node id already has, with the instance `connected`.
 bool replaces_connection(const options&, const hello_result& peer, zab::instance_id connected, bool peer_dialled);
 

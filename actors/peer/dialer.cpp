@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/members/addresses.hpp"
+#include "cluster/zab/zab_peer.hpp"
 
 namespace troupe::peer {
 
@@ -11,9 +12,12 @@ dialer::dialer(const options& own, std::int64_t now_ms)
     : options_(own),
       random_(static_cast<std::uint32_t>(own.boot) ^ (own.self * 2654435761U)),
       leaderless_since_ms_(now_ms) {
+  // A recovered member may never call, and must be found before this node serves. The others get a head start, so that dials seldom cross.
+  const auto head_start_ms = zab::first_dials_ms(own.timeout_ms) / 4;
+  const auto since_ms = own.ensemble_id == 0 ? now_ms : now_ms - own.call_all_after_ms + head_start_ms;
   for (const auto* list : {&own.members, &own.configured})
     for (const auto& one : *list)
-      if (one.id != own.self) peers_.try_emplace(one.id, peer_state{one, now_ms});
+      if (one.id != own.self) peers_.try_emplace(one.id, peer_state{one, since_ms});
 }
 
 void dialer::on_members(std::int64_t now_ms) {

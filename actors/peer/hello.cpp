@@ -155,6 +155,7 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     const auto h = message.as<wire::Hello>();
     out.history = zab::parse_history_identity(h.getHistory().cStr()).value_or(zab::history_identity{});
     out.boot = h.getBoot();
+    out.ensemble_id = h.getEnsembleId();
     out.instance = h.getInstance();
     out.members_version = h.getMembersVersion();
     out.expects_us_at = parse_endpoint(harmless(h.getExpectedAt())).value_or(endpoint{});

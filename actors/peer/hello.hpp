@@ -39,6 +39,7 @@ struct hello_result {
   std::int64_t members_version = 0;
   endpoint expects_us_at{};  ///< the peer refuses this node unless it answers there; port 0: it does not
   endpoint expected_at{};    ///< likewise, this node refuses the peer
+  std::uint64_t ensemble_id = 0;
 
   /// A dialer that is refused for one of these reasons gets our Hello all the same, so that it can log the reason, too.
   bool refusal_is_answered() const {

@@ -43,6 +43,8 @@ struct options {
   bool fresh = false;  ///< we have no data, and may join a restored ensemble (admission.hpp)
   /// Called when we join one: its mark and its identity are to be stored.
   std::function<void(const std::string& mark, const zab::history_identity&)> joined = [](auto&, auto&) {};
+  /// Stores that this member of that ensemble was recovered. Empty: the node is fenced already.
+  std::function<void(std::uint64_t ensemble_id, node_id recovered)> store_fence{};
   zab::history_identity history{};         ///< of our data, or of the ensemble that we have joined
   zab::instance_id instance = 0;           ///< of our data directory
   zab::instance_table instances{};         ///< zab::membership::committed_instances

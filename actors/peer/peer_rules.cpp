@@ -3,6 +3,7 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "actors/peer/secret.hpp"
 
@@ -95,6 +96,15 @@ handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& 
   const bool is_contested = present != connected_.end() && present->second.instance != said.instance;
   const auto error = is_contested ? instance_objection(state) : "";
   return {error.empty() ? outcome::accepted : outcome::refused, error};
+}
+
+/// Only an answer at a member's address counts, because a clone can call from anywhere with the same ids and secrets.
+bool peer_rules::is_fenced_by(const handshake& refused, std::int64_t now_ms) {
+  if (!options_.store_fence || !has_superseded_us(options_, refused.said)) return false;
+  if (refused.dialed != refused.said.from || std::ranges::count(options_.members, refused.dialed_at) == 0) return false;
+  if (!certificate_objection(refused, now_ms).empty() || !secret_objection(refused).empty()) return false;
+  std::exchange(options_.store_fence, nullptr)(options_.ensemble_id, refused.dialed);
+  return true;
 }
 
 void peer_rules::on_connected(const handshake& done) {

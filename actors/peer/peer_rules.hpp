@@ -55,6 +55,8 @@ class peer_rules {
   handshake_step on_proof(const handshake&, const shared_bytes& body) const;
   /// Call it for each accepted peer. True: this node has joined the peer's restored ensemble, and must close all other connections.
   bool joins(const handshake& accepted) { return join_history(options_, accepted.said); }
+  /// Call it for each refused peer. True: the peer is a recovered member. The fence is stored, and the node must restart.
+  bool is_fenced_by(const handshake& refused, std::int64_t now_ms);
   void on_connected(const handshake&);
   void on_connection_lost(node_id, std::int64_t lasted_ms, std::int64_t now_ms);
   /// For an open connection, after on_members: the ensemble has replaced that peer by a node at another address.

@@ -94,6 +94,11 @@ bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body
   if (step.reply) l.out.push(step.reply->what, step.reply->body);
   if (step.result == handshake_step::outcome::refused) {
     if (step.reply) l.flush();
+    if (rules_.is_fenced_by(l.greeting, loop_.now_ms()))
+      to_.supervisor.send(msg::fatal{
+          .why =
+              fmt::format("fenced: node {} was recovered into a new ensemble, so this node stops serving", said.from),
+          .restarts = true});
     drop(l, step.error);
     if (l.greeting.dialed != 0) stats_.contacts.set_problem(l.greeting.dialed, step.error, said.expects_us_at);
     return false;

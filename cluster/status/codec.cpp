@@ -282,6 +282,8 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setHttpAddress(address_text(from.http_address).c_str());
   to.setForks(kj::arrayPtr(from.forks.data(), from.forks.size()));
   to.setExpectedAt(address_text(from.expected_at).c_str());
+  to.setFencedBy(from.fenced_by);
+  to.setStandbyLagMs(from.standby_lag_ms);
   to.setListedAt(address_text(from.listed_at).c_str());
   to.setHttpTls(from.http_tls);
   to.setUptimeMs(from.uptime_ms);
@@ -310,6 +312,8 @@ node_report read(wire::NodeReport::Reader from) {
   to.http_address = read_address(from.getHttpAddress());
   for (const auto id : limited(from.getForks())) to.forks.push_back(id);
   to.expected_at = read_address(from.getExpectedAt());
+  to.fenced_by = from.getFencedBy();
+  to.standby_lag_ms = from.getStandbyLagMs() < 0 ? -1 : read_amount(from.getStandbyLagMs());
   to.listed_at = read_address(from.getListedAt());
   to.http_tls = from.getHttpTls();
   to.uptime_ms = read_amount(from.getUptimeMs());

@@ -11,6 +11,32 @@ namespace troupe::status {
 
 namespace {
 
+std::string resync_command(const node_commands& node) {
+  // The request comes after the stop, so that a command that fails does not leave it for a later start.
+  const auto request = node.on_node("touch " + node.data_dir() + "/resync");
+  const bool is_pod = node.deployed().started_by == deployment::kind::kubernetes;
+  return is_pod ? request + " && " + node.restart() : node.while_stopped(request);
+}
+
+finding fenced_node(const ensemble_view& view, const node_report& report) {
+  const node_commands node(view, report.id);
+  const auto name = node_text(report.id);
+  finding found{"node-fenced", severity::critical, report.id,
+                name + " does not serve, because a recovery or a restore has made a new ensemble with " +
+                    node_text(report.fenced_by) + ". It still has its earlier data"};
+  found.remedies.push_back(
+      {"Run this on the machine of " + name +
+           ", so that it joins the new ensemble. Writes that the recovery has missed move to its folder `damaged`, "
+           "where `troupe diff` shows them.",
+       resync_command(node)});
+  found.remedies.push_back(
+      {"Only if the recovery was a mistake: stop all recovered nodes, which gives up their writes, and lift the fence.",
+       node.on_node("rm " + node.data_dir() + "/fenced") + " && " + node.restart(),
+       {},
+       true});
+  return found;
+}
+
 std::optional<finding> forked_history(const ensemble_view& view, node_id id) {
   const auto refuses = [&](node_id one, node_id other) {
     const auto* report = view.report_of(one);
@@ -25,16 +51,13 @@ std::optional<finding> forked_history(const ensemble_view& view, node_id id) {
   finding found{"history-forked", severity::warning, id,
                 "the history of " + node_text(id) + " has forked from that of " + nodes_text(others) +
                     ", so they refuse each other. One side runs on an abandoned copy, or was rolled back"};
-  // The request comes after the stop, so that a command that fails does not leave it for a later start.
-  const auto request = node.on_node("touch " + node.data_dir() + "/resync");
-  const bool is_pod = node.deployed().started_by == deployment::kind::kubernetes;
   if (!is_outvoted)
     found.remedies.push_back({"Start all other voters. If no side then has a quorum, choose one with `troupe diff`."});
   found.remedies.push_back(
       {"Run this on the machine of " + node_text(id) +
            ", so that it copies the data of the others. The writes that only this node has, even acknowledged ones, "
            "stay out of the ensemble: they move to its folder `damaged`, where `troupe diff` shows them.",
-       is_pod ? request + " && " + node.restart() : node.while_stopped(request)});
+       resync_command(node)});
   return found;
 }
 
@@ -88,6 +111,7 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
 std::optional<finding> exclusion_of(const ensemble_view& view, node_id id) {
   const auto* report = view.report_of(id);
   if (report != nullptr && report->has_leader()) return std::nullopt;
+  if (report != nullptr && report->fenced_by != 0) return fenced_node(view, *report);
   if (auto found = forked_history(view, id)) return found;
   if (report != nullptr && report->expected_at.port != 0) return misplaced_node(view, *report);
   const auto* member = view.members.find(id);

@@ -130,6 +130,8 @@ struct node_report {
   std::vector<node_id> forks{};  ///< the peers that it refuses because their history has forked from its own
   endpoint expected_at{};        ///< its peers refuse its data directory unless it answers there; port 0: they do not
   endpoint listed_at{};          ///< its own entry in its configuration file
+  node_id fenced_by = 0;         ///< it does not serve, because this member was recovered into a new ensemble
+  std::int64_t standby_lag_ms = -1;  ///< of an observer (standby_lag.hpp); -1: unknown, or it is a voter
 
   // ---- load and resources
   std::uint64_t connections = 0;

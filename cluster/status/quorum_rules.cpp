@@ -432,6 +432,8 @@ void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
     for (const auto& member : view.members.members)
       if (auto excluded = exclusion_of(view, member.id))
         out.emplace_back(std::move(*excluded)).level = severity::critical;
+    // The remedies for a lost quorum would make a second ensemble beside the recovered one.
+    if (std::ranges::count(out, "node-fenced", &finding::id) != 0) return;
     auto found = reason_for_no_leader(view, voters);
     found.id = "no-quorum";
     found.level = severity::critical;

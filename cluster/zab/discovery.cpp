@@ -87,7 +87,10 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
           "a new ensemble, create an empty file `new` in each data directory and restart the nodes");
       break;
     case discovery_verdict::waits_for_callers:
-      fx.log.emplace_back("waiting for peer-timeout before serving, in case an existing ensemble calls this node");
+      fx.log.emplace_back(
+          facts.may_be_fenced
+              ? "dialing the absent members before serving, in case they were recovered"
+              : "waiting for peer-timeout before serving, in case an existing ensemble calls this node");
       break;
     default:
       break;
@@ -196,9 +199,10 @@ discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
   facts.log_is_empty = self_.log.last() == 0;
   facts.callers_awaited = now_ms >= self_.settings.callers_expected_until_ms;
   facts.auto_bootstrap = self_.settings.auto_bootstrap;
-  // A single voter has nobody to wait for, and the original of a clone still has its writes.
-  const bool could_wait = !facts.members.moved && !facts.members.quorum({self_.id()});
-  facts.lacks_known_write = could_wait && self_.reached.furthest() > self_.log.last();
+  facts.is_moving = self_.members.is_moving();
+  const auto is_absent = [&](const member& one) { return one.id != self_.id() && !self_.links.test(one.id); };
+  facts.may_be_fenced = !self_.has_served && now_ms < self_.settings.members_dialed_by_ms &&
+                        facts.members.binding_id != 0 && std::ranges::any_of(facts.members.members, is_absent);
   return facts;
 }
 
@@ -229,6 +233,11 @@ void leader::check_ack_epochs(std::int64_t now_ms, effects& fx) {
     fx.warnings.push_back("a majority of the voters runs on copies or snapshots (" + forgetful_voters_text(facts) +
                           "). The ensemble continues from the newest data, that of node " + std::to_string(self_.id()) +
                           " at zxid " + to_hex(self_.log.last()) + ". It lacks any write after that");
+  // A node hears of commits before its own disk has them, so any snapshot under writes may show this. Waiting would not help.
+  if (facts.spares_witnesses(facts.leader) && self_.reached.furthest() > self_.log.last())
+    fx.warnings.push_back(
+        "the transactions up to " + to_hex(self_.reached.furthest()) +
+        " were committed, but had not reached the disk when the newest data was copied, and are missing");
 
   // Our history is the initial history of this epoch from now on. The disk takes the epoch after it, in the log's order.
   initial_history_last_ = self_.log.last();

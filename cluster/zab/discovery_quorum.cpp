@@ -40,7 +40,9 @@ bool every_voter_is_in(const membership& members, const answers& present) {
 /// voter on data of its own, the newest of it is all that there is to wait for.
 bool somebody_remembers_every_write(const discovery_quorum& facts, const answers& present) {
   const auto& members = facts.members;
-  if (std::ranges::all_of(present, has_own_data) && !facts.lacks_known_write) return true;
+  if (std::ranges::all_of(present, has_own_data)) return true;
+  // An empty machine beside a quorum of clones has never acknowledged anything.
+  if (facts.is_moving && members.quorum(ids_of(present, has_own_data))) return true;
   const auto forgetful = ids_of(present, [](const auto& answer) { return !is_intact(answer); });
   return !could_have_committed_alone(members, forgetful);
 }
@@ -111,6 +113,7 @@ discovery_verdict discovery_quorum::verdict() const {
   const auto with_promised = verdict_of(*this, promised);
   const auto with_everybody = verdict_of(*this, everybody);
   if (!enters_epoch(with_everybody)) return with_everybody;
+  if (may_be_fenced) return discovery_verdict::waits_for_callers;
   return enters_epoch(with_promised) ? with_promised : discovery_verdict::needs_later_epoch;
 }
 

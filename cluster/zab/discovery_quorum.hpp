@@ -69,8 +69,9 @@ struct discovery_quorum {
   /// The leader has listened for long enough that running members of an existing ensemble would have called.
   bool callers_awaited = true;
   bool auto_bootstrap = true;
-  /// The leader has heard of a committed transaction after the end of its log.
-  bool lacks_known_write = false;
+  bool is_moving = false;  ///< member_history::is_moving
+  /// The leader has only just started, and is still dialing a member that an operator may have recovered meanwhile.
+  bool may_be_fenced = false;
 
   discovery_verdict verdict() const;
   /// For a verdict that enters the epoch: whether this voter may count without a round of witnesses (synchronization.cpp). Answers

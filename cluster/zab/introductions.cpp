@@ -32,7 +32,9 @@ introductions::introductions(peer_state& self) : self_(self), announced_(last_co
 void introductions::on_link_up(node_id peer, effects& fx) const {
   if (self_.members.committed_identity().id != 0)
     self_.send(peer, 0,
-               introduction{*self_.members.last_committed(), self_.role != commit::role::looking, self_.epochs}, fx);
+               introduction{*self_.members.last_committed(), self_.role != commit::role::looking, self_.epochs,
+                            self_.members.is_moving()},
+               fx);
   else if (self_.log.last() != 0)
     self_.send(peer, 0, pong{.touched = {}, .digest_zxid = self_.log.last()}, fx);
 }
@@ -89,6 +91,7 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
     case outcome::members_announced:
       if (self_.members.lacks_announced() && is_stray_of(self_.ensemble(), theirs))
         exposed_stray_ = self_.ensemble().members.front().id;
+      if (said.moving && self_.current_epoch == 0) self_.members.join_move(theirs);
       self_.members.announced(said.members.zxid, theirs);
       fx.members = self_.members.now();
       fx.log.push_back("node " + std::to_string(from) + " announced the members of ensemble " + theirs.identity.text() +

@@ -65,6 +65,10 @@ ensemble_identity member_history::committed_identity() const {
   return last_committed() ? entries_.front().says.members.identity : ensemble_identity{};
 }
 
+void member_history::join_move(const membership& original) {
+  configured_.moved = !shares_address(configured_, original);
+}
+
 void member_history::announced(zxid_t zxid, membership list) {
   announced_zxid_ = zxid;
   announced_ = std::move(list);

@@ -36,6 +36,10 @@ class member_history {
   bool is_bound(const node_instance&) const;
   /// For an instance that is not bound: whether it is a copy or an earlier directory, and so has once had all data of its node.
   bool is_like_copy(instance_id) const;
+  /// The data was cloned or moved, and the record with the new addresses is not committed yet.
+  bool is_moving() const { return configured_.moved; }
+  /// An empty node has no log that could show a move, so it takes a peer's word for it. Call this before `announced`.
+  void join_move(const membership& original);
 
   /// A peer has committed this membership, and our log lacks it. It holds until the log has caught up, and is not stored.
   void announced(zxid_t, membership);

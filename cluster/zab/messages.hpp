@@ -149,6 +149,7 @@ struct introduction {
   log_record members;    ///< the last committed members record, which has an identity
   bool serving = false;  ///< the sender follows an established leader, or is one
   epoch_chain epochs{};  ///< of the sender's committed history
+  bool moving = false;   ///< member_history::is_moving
 };
 
 struct message {

@@ -84,6 +84,7 @@ struct peer_state {
   std::bitset<256> links;
   commit::role role = commit::role::looking;
   node_id leader = 0;
+  bool has_served = false;           ///< since the process started
   std::optional<std::string> ended;  ///< this conversation is over, and why
   std::optional<successor> heir;     ///< who is to lead after it
 
@@ -199,6 +200,7 @@ struct peer_state {
     role = next;
     leader = of;
     if (role != commit::role::looking) {
+      has_served = true;
       reset_patience();
       partial_install = {};
       log.limit_window(settings.window_bytes);

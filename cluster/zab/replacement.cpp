@@ -5,6 +5,7 @@
 /// that has this record, and that voter has the newer history. tests/model checks this rule.
 
 #include <algorithm>
+#include <iterator>
 
 #include "cluster/members/addresses.hpp"
 #include "cluster/zab/leader.hpp"
@@ -33,8 +34,11 @@ bool leader::has_bound_quorum(const std::vector<node_id>& present) const {
   }
   if (members.quorum(bound)) return true;
   // One of two voters must be replaceable, and so must all voters of an ensemble that was moved as a whole.
+  const auto is_like_copy = [this](node_id id) { return self_.members.is_like_copy(instance_of(id)); };
+  auto with_data = bound;
+  std::ranges::copy_if(unbound, std::back_inserter(with_data), is_like_copy);
   const bool moved =
-      std::ranges::all_of(unbound, [this](node_id id) { return self_.members.is_like_copy(instance_of(id)); });
+      std::ranges::all_of(unbound, is_like_copy) || (self_.members.is_moving() && members.quorum(with_data));
   const bool complete = absent.empty() || (bound.empty() && std::ranges::all_of(absent, is_unlisted));
   return complete && (moved || !could_have_committed_alone(members, unbound));
 }

@@ -250,6 +250,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.getMembers().setPayload(raw(body.members.payload));
                    to.setServing(body.serving);
                    to.setEpochs(epochs_text(body.epochs).c_str());
+                   to.setMoving(body.moving);
                  },
                  [&](const progress& body) {
                    auto to = out.initProgress();
@@ -407,6 +408,7 @@ introduction read_introduction(wire::Introduction::Reader in) {
   auto epochs = parse_epochs(in.getEpochs().cStr());
   if (!epochs) throw std::runtime_error("the epochs of an introduction are malformed");
   out.epochs = std::move(*epochs);
+  out.moving = in.getMoving();
   return out;
 }
 

@@ -30,7 +30,7 @@ struct zab_peer::impl {
   introductions introducing;
   bool resting = false;  ///< our role ended, and we may not look yet
   std::optional<std::int64_t> rests_until_ms;
-  bool stopped = false;  ///< our data is obsolete: until the process has ended we take no role
+  bool stopped = self.settings.fenced;  ///< our data is obsolete: until the process has ended we take no role
   std::optional<std::int64_t> state_store_silent_ms;  ///< nothing before its first sign of life
   std::int64_t ticked_ms = 0;
   invariants facts;

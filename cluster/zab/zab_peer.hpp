@@ -7,6 +7,7 @@
 /// ack; an ack leaves only when its records are on disk; commits in zxid order without a hole; nothing delivered that
 /// is not committed. A node that serves may deliver a record before its own disk has it (log_window.hpp).
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <memory>
@@ -21,6 +22,11 @@
 #include "schema/levels.hpp"
 
 namespace troupe::zab {
+
+/// A node that starts has so long to dial all members, before it leads without the absent ones.
+constexpr std::int64_t first_dials_ms(std::int64_t peer_timeout_ms) {
+  return std::min<std::int64_t>(peer_timeout_ms / 3, 1000);
+}
 
 struct zab_settings {
   node_id self = 1;
@@ -48,6 +54,9 @@ struct zab_settings {
   instance_id instance = 0;           ///< of our data directory
   std::int64_t slow_sync_us = 750;    ///< batch_pacing.hpp
   std::uint8_t leader_priority = 0;
+  /// Until this time the first dial of an absent member may still fence this node (actors/peer/admission.hpp).
+  std::int64_t members_dialed_by_ms = std::numeric_limits<std::int64_t>::min();
+  bool fenced = false;  ///< the node takes no role
 };
 
 class zab_peer {

@@ -18,6 +18,9 @@ constexpr std::array list{
     check_info{"copies_serve", "Clones and snapshots of all nodes serve, and an earlier directory rejoins."},
     check_info{"clones_stay_apart",
                "A clone uses only the addresses in its files. A fork is reported, and disturbs no quorum."},
+    check_info{
+        "old_site_fenced",
+        "Nodes that reach a recovered member stop serving and keep their data. A drill or a clone fences nobody."},
     check_info{"retired_stays_out", "A machine whose replacement is committed never serves again."},
     check_info{"one_content_per_zxid",
                "A zxid never stands for two contents, on whatever disk: nothing is delivered that "

@@ -24,7 +24,8 @@ void clone_check::run() {
   for (const auto id : nodes_.ids())
     if (nodes_.membership().find(id) == nullptr) stop(id);
   chance_.shuffle(members_);
-  const auto kind = chance_.draw(4);
+  const auto kind = chance_.draw(6);
+  if (kind >= 4) return recover_one_member();
   if (kind == 0) return roll_back();
   if (kind == 1) return boot_without_disk();
   clone_and_go_back();

@@ -24,6 +24,11 @@ class clone_check : last_phase {
   void start_fork(const ensemble::machine&);
   void roll_back();
   void boot_without_disk();
+  // ---- fence_check.cpp
+  void recover_one_member();
+  void require_no_fence(const std::vector<node_id>& old_site);
+  void require_fence(node_id recovered, const std::vector<node_id>& old_site);
+
   machines stop_all();
   /// Starts the members, and waits until all of them have a new write.
   void require_service(const std::string& after);

@@ -87,3 +87,31 @@ TEST_CASE("a recovered ensemble reaches a node that has bootstrapped itself, whi
   CHECK_FALSE(peer::join_history(stray, heard));
   CHECK(peer::check_hello(recovered, peer::answer_hello(stray, heard, first_level)).error.empty());
 }
+
+TEST_CASE("a node is fenced only by a serving successor that answers at a member's address with the secret") {
+  auto old = admitting_node(1, 10);
+  old.ensemble_id = 0xa;
+  old.history = {0xa};
+  old.secret = "ours";
+  node_id stored = 0;
+  old.store_fence = [&](std::uint64_t, node_id recovered) { stored = recovered; };
+  auto next = admitting_node(2, 20);
+  next.mark = "recovered";
+  next.ensemble_id = 0xb;
+  next.history = old.history.child(0xb, 7);
+  next.secret = old.secret;
+  peer::handshake ours{.dialed = 2, .dialed_at = old.members.back()};
+  bool fences = false;
+  SUBCASE("recovered") { fences = true; }
+  SUBCASE("a drill") { next.mark = "drill:recovered"; }
+  SUBCASE("a clone") { ours.dialed_at.host = "staging"; }
+  SUBCASE("without a quorum") { next.ensemble_id = 0; }
+  SUBCASE("unrelated") { next.history = {0xb}; }
+  SUBCASE("another secret") { next.secret = "theirs"; }
+  peer::peer_rules dialer(old, 0);
+  peer::peer_rules acceptor(next, 0);
+  peer::handshake theirs;
+  dialer.on_hello(ours, acceptor.on_hello(theirs, dialer.first_hello(ours), 0).reply.value().body, 0);
+  CHECK(dialer.is_fenced_by(ours, 0) == fences);
+  CHECK(stored == (fences ? 2 : 0));
+}

@@ -5,7 +5,7 @@ import socket
 import harness
 import zoo_servers
 from remedies import IS_TROUPE, follow_first_remedy, wait_until_healthy
-from scenario import DiskSnapshot, Scenario
+from scenario import DiskSnapshot, Scenario, hide_copy
 
 DYNAMIC = "reconfigEnabled=true\n"
 
@@ -61,13 +61,51 @@ class Clones(Scenario):
     def test_one_directory_is_copied_to_a_test_machine(self):
         production = self.changed_ensemble()
         test = self.clone(production, 1)
-        if IS_TROUPE:  # As on a cloned virtual machine, nothing shows that the files are a copy.
-            (test.data(1) / "troupe/log/original").unlink()
-        test.start()
+        hide_copy(test, 1)
+        test.up()
         production.rolling_restart()
-        if IS_TROUPE:  # ZooKeeper serves at once, and would do the same for a production file that was cut short.
-            follow_first_remedy(self, test, 1, "node-unlisted")
         self.assert_apart(production, test)
+        test.rolling_restart()
+        self.assert_children(test, "/app", ["shared", "test"])
+
+    def test_one_directory_starts_without_any_server_line(self):
+        production = self.changed_ensemble()
+        for is_block_clone in (False, True):
+            test = self.clone(production, 1)
+            zoo_cfg = test.path(1, "zoo.cfg")
+            zoo_cfg.write_text(zoo_cfg.read_text().replace(test.server_line(1), "clientPortAddress=%s\nclientPort=%d" % test.address(1)))
+            if is_block_clone:
+                hide_copy(test, 1)
+            test.start()
+            if is_block_clone and IS_TROUPE:  # A member whose file was cut short looks the same, and loses writes in ZooKeeper.
+                follow_first_remedy(self, test, 1, "node-unlisted")
+            self.assert_children(test, "/app", ["shared"])
+
+    def test_two_clones_start_beside_an_empty_voter(self):
+        production = self.changed_ensemble()
+        production.stop()
+        staging = self.machines(DYNAMIC)
+        for node in (1, 2):
+            DiskSnapshot(production, node).copy_to(staging, node)
+        with socket.create_server(production.address(1, zoo_servers.QUORUM)) as listener:
+            staging.up()
+            staging.rolling_restart()
+            self.assert_children(staging, "/app", ["shared"])
+            listener.setblocking(False)
+            self.assertRaises(BlockingIOError, listener.accept)
+
+    def test_two_copies_and_an_empty_voter_start_at_the_addresses_of_the_members(self):
+        ensemble = self.changed_ensemble()
+        ensemble.stop()
+        for node in (1, 2):
+            DiskSnapshot(ensemble, node).copy_to(ensemble, node)
+        ensemble.data(3).rename(ensemble.path(3, "unmounted"))
+        ensemble.reset_configuration(3)
+        ensemble.start()
+        if IS_TROUPE:  # The unmounted disk may have writes that the copies lack, which ZooKeeper would lose.
+            for node in (1, 2):
+                follow_first_remedy(self, ensemble, node, "no-quorum", f"If node {node} was moved")
+        self.assert_children(ensemble, "/app", ["shared"])
 
     def test_all_machines_get_new_addresses(self):
         ensemble = self.changed_ensemble()

@@ -73,15 +73,23 @@ class EarlierDirectories(Scenario):
                 ensemble.wait_for(lambda: reached.read_bytes() != before, "the node has heard of the others again")
             snapshots.append(DiskSnapshot(ensemble, node))
         self.create(ensemble, "/app/mistake")
+        if IS_TROUPE:
+            before = reached.read_bytes()
+            self.create(ensemble, "/other/last")
+            ensemble.wait_for(lambda: reached.read_bytes() != before, "node 3 has heard of later writes")
         ensemble.kill()
+        heard = IS_TROUPE and reached.read_bytes()
         for snapshot in snapshots:
             snapshot.roll_back()
+        if IS_TROUPE:  # Under load, a node hears of commits before its own disk has them.
+            reached.write_bytes(heard)
         if not IS_TROUPE:  # ZooKeeper keeps the newest snapshot only if that node is in the first quorum.
             ensemble.up(2, 3)
         ensemble.up()
         self.assert_children(ensemble, "/app", ["1", "2", "3"])
         if IS_TROUPE:
             ensemble.server_log(3).wait_for("continues from the newest data, that of node 3")
+            ensemble.server_log(3).wait_for("had not reached the disk")
 
 
 if __name__ == "__main__":

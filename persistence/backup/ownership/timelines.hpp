@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/backup/drill_mark.hpp"
 #include "persistence/backup/repository/restoring.hpp"
 
 namespace troupe::backup {
@@ -24,9 +25,5 @@ series_id series_of_timeline(const contents&, const std::string& timeline);
 
 /// The newest base backup of the timeline that reaches the moment. Throws invalid_request or archive_gap.
 manifest base_on_timeline(const contents&, const std::string& timeline, const moment&);
-
-/// A drill is recorded in the mark, because the mark also reaches the nodes that join with an empty data directory.
-inline constexpr std::string_view drill_prefix = "drill:";
-inline bool is_drill(std::string_view mark) { return mark.starts_with(drill_prefix); }
 
 }  // namespace troupe::backup

@@ -128,12 +128,19 @@ TEST_CASE("a leader at its origin bootstraps only with voters that show no trace
   }
 }
 
-TEST_CASE(
-    "snapshots do not serve if a known write is missing, or if one of them is a wiped node that was never bound") {
+TEST_CASE("snapshots do not serve if one of them is a wiped node that was never bound") {
   auto facts = voters_like("IOO");
-  SUBCASE("known write") { facts.lacks_known_write = true; }
-  SUBCASE("wiped") { facts.voters.back().began_empty = true; }
+  facts.voters.back().began_empty = true;
   CHECK(facts.verdict() == writes_may_be_lost);
+}
+
+TEST_CASE("an empty voter completes a quorum of copies only at new addresses") {
+  for (const std::string_view voters : {"CCB", "IOB", "CBB"}) {
+    auto facts = voters_like(voters);
+    CHECK(facts.verdict() == writes_may_be_lost);
+    facts.is_moving = true;
+    CHECK(facts.verdict() == (voters == "CBB" ? writes_may_be_lost : every_voter));
+  }
 }
 
 TEST_CASE("copies do not wait for a voter that was not cloned, but a wiped node does") {

@@ -88,6 +88,15 @@ std::string links_text(const status::ensemble_view& view) {
   return heading + "\n" + rows;
 }
 
+std::string standby_text(const status::ensemble_view& view) {
+  std::string rows;
+  for (const auto& node : view.nodes)
+    if (node.report && node.report->standby_lag_ms >= 0)
+      rows += fmt::format("standby: node {} is at most {:.1f} s behind\n", node.id,
+                          static_cast<double>(node.report->standby_lag_ms) / 1000);
+  return rows.empty() ? rows : "\n" + rows;
+}
+
 std::string backups_text(const backup::status& state, std::int64_t now_ms) {
   const auto& archive = state.archive;
   const auto age = [&](std::int64_t at_ms) { return status::duration_text(now_ms - at_ms) + " ago"; };
@@ -113,6 +122,7 @@ std::string status_text(const surveyed_ensemble& surveyed) {
     for (const auto& node : view.nodes) text += health_row(view, node);
   }
   text += links_text(view);
+  text += standby_text(view);
   if (const auto* backups = view.backups()) text += backups_text(*backups, view.now_ms);
   return text + findings_text(surveyed.now.findings, view.now_ms) + "\n" + status::verdict_line(surveyed.now) + "\n";
 }
