@@ -1,11 +1,9 @@
 #include "persistence/directory/founding.hpp"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 
 #include "cluster/tree/compact_row.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
@@ -17,6 +15,7 @@
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/store/file_io.hpp"
+#include "persistence/store/moving.hpp"
 #include "persistence/store/slot_file.hpp"
 
 namespace troupe::persistence {
@@ -34,7 +33,9 @@ void require_empty(const fs::path& directory) {
   for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec)) {
     const auto name = at->path().filename().string();
     if (name == unfinished || name == "lock" || name == "lost+found" || name == "new") continue;
+    if (name == "ballast" || name == "last-start" || name == "pause" || name.starts_with("order")) continue;
     if (name.starts_with(set_aside_prefix) || name.starts_with(temporary_prefix)) continue;
+    if ((name == "log" || name == "state") && is_empty_store(at->path())) continue;
     if (std::find(parts.begin(), parts.end(), name) != parts.end() && fs::exists(directory / unfinished)) continue;
     throw storage_error(directory.string() + ": is not empty, it has '" + name +
                         "'; use an empty data directory, or move its contents away, as `restore --replace` does");
@@ -50,40 +51,35 @@ std::string nobody(level_t level) {
 
 /// For root, who prepares the directory of a service: what is made in it belongs to its owner.
 void give_to_owner_of(const fs::path& directory, const fs::path& made) {
-  struct stat st {};
-  if (::geteuid() != 0 || ::stat(directory.c_str(), &st) != 0 || st.st_uid == 0) return;
-  const auto give = [&](const fs::path& file) {
-    if (::lchown(file.c_str(), st.st_uid, st.st_gid) != 0) fail_file(file, "change its owner", errno);
-  };
-  give(made);
-  for (const auto& entry : fs::recursive_directory_iterator(made)) give(entry.path());
-  give(directory / "lock");
+  inherit_owner(made, directory);
+  for (const auto& entry : fs::recursive_directory_iterator(made)) inherit_owner(entry.path(), directory);
+}
+
+/// A directory that root creates, or a new disk, belongs to the owner of the directory above it.
+void make_owned_directory(const fs::path& given) {
+  const auto directory = (fs::absolute(given) / "").parent_path();
+  fs::path walked;
+  for (const auto& name : directory.parent_path()) {
+    walked /= name;
+    std::error_code reported_below;
+    if (fs::create_directory(walked, reported_below)) inherit_owner(walked, walked.parent_path());
+  }
+  make_directory(given);
+  struct stat found {};
+  if (::stat(directory.c_str(), &found) == 0 && found.st_uid == 0) inherit_owner(directory, directory.parent_path());
 }
 
 void move_into_place(const fs::path& directory) {
   const auto made = directory / unfinished;
-  for (const auto* part : parts)
-    if (fs::exists(made / part) && ::rename((made / part).c_str(), (directory / part).c_str()) != 0)
-      fail_file(directory / part, "move into place", errno);
-  sync_directory(directory);
-  fs::remove_all(made);
-  sync_directory(directory);
-}
-
-/// The newest DIR/before-TIME; empty if there is none.
-fs::path last_set_aside(const fs::path& directory) {
-  fs::path last;
-  std::error_code ec;
-  for (fs::directory_iterator at(directory, ec), end; !ec && at != end; at.increment(ec))
-    if (at->path().filename().string().starts_with(set_aside_prefix) && at->path() > last) last = at->path();
-  return last;
+  for (const auto* part : parts) move_path(made / part, directory / part);
+  move_path(made, {});
 }
 
 void remove_leftovers(const fs::path& directory) {
   std::error_code ignored;
   if (!fs::exists(directory / unfinished, ignored)) return;
-  for (const auto* part : parts) fs::remove_all(directory / part, ignored);
-  fs::remove_all(directory / unfinished, ignored);
+  for (const auto* part : parts) move_path(directory / part, {});
+  move_path(directory / unfinished, {});
 }
 
 }  // namespace
@@ -117,6 +113,8 @@ level_t write_founded_files(const storage_settings& where, medium& on, epoch_t e
 }
 
 void refuse_unfinished(const fs::path& directory) {
+  if (is_half_replaced(directory))
+    throw storage_error(directory.string() + ": its data is being replaced; start the node, which finishes that");
   std::error_code ignored;
   if (!fs::exists(directory / unfinished, ignored)) return;
   if (const auto aside = last_set_aside(directory); !aside.empty())
@@ -151,8 +149,9 @@ void found_marked_directory(const fs::path& directory, epoch_t epoch, const std:
                             bool among_others, epoch_t accepted_epoch) {
   const bool existed = check_directory(directory);
   if (existed) require_empty(directory);
-  make_directory(directory);
+  make_owned_directory(directory);
   auto lock = lock_directory(directory);
+  inherit_owner(directory / "lock", directory);
   require_empty(directory);
   try {
     remove_leftovers(directory);

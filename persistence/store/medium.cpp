@@ -9,6 +9,7 @@
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/lmdb/lmdb_env.hpp"
 #include "persistence/store/file_io.hpp"
+#include "persistence/store/moving.hpp"
 #include "persistence/store/new_file.hpp"
 
 namespace troupe::persistence {
@@ -78,16 +79,7 @@ class the_system : public medium {
     return static_cast<std::uint64_t>(found.stx_btime.tv_sec) * 1'000'000'000 + found.stx_btime.tv_nsec;
   }
   void sync_directory(const std::filesystem::path& name) override { persistence::sync_directory(name); }
-  void move(const std::filesystem::path& from, const std::filesystem::path& to) override {
-    std::error_code ec;
-    if (!std::filesystem::exists(std::filesystem::symlink_status(from, ec))) return;
-    if (!to.empty()) make_directory(to.parent_path());
-    std::filesystem::remove_all(to.empty() ? from : to, ec);
-    if (!ec && !to.empty()) std::filesystem::rename(from, to, ec);
-    if (ec) fail_file(from, to.empty() ? "remove" : "move away", ec.value());
-    persistence::sync_directory(from.parent_path());
-    if (!to.empty()) persistence::sync_directory(to.parent_path());
-  }
+  void move(const std::filesystem::path& from, const std::filesystem::path& to) override { move_path(from, to); }
   void replace(const std::filesystem::path& name, std::string_view content) override {
     new_file next(name);
     next.write(content);

@@ -30,7 +30,7 @@ class recopy_directory final : public recopy_disk {
   void remove_request() override { std::filesystem::remove(request_path()); }
 
   std::filesystem::path set_files_aside() override {
-    auto aside = persistence::replace_data(directory_, [] {});
+    auto aside = persistence::replace_data(directory_, [](const std::filesystem::path&) {});
     std::filesystem::remove(aside.empty() ? request_path() : aside / request_path().filename());
     return aside;
   }
