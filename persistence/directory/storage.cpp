@@ -9,12 +9,14 @@
 #include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/instance_file.hpp"
 #include "persistence/directory/member_memory_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/origin.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/repair/healing.hpp"
@@ -88,6 +90,15 @@ void load_epochs(storage& out) {
   } catch (const kj::Exception&) {
     return;
   }
+}
+
+/// With a zoo.cfg the node's data is in dataDir/troupe. It must not serve an empty tree beside the data that was meant for it.
+void refuse_misplaced_restore(const std::filesystem::path& directory) {
+  const auto parent = directory.parent_path();
+  if (directory.filename() != "troupe" || has_files_of_a_node(directory) || !last_set_aside(directory).empty()) return;
+  if (!system_medium().exists(parent / mark_file) || !belongs_to_nobody(parent)) return;
+  throw storage_error(parent.string() + ": holds restored data, but this node reads " + directory.string() +
+                      "; repeat the restore with --into=" + directory.string());
 }
 
 }  // namespace
@@ -169,6 +180,7 @@ storage open_storage(const storage_settings& s) {
     return !s.decides_alone && is_of_another_member(s.directory, s.ensemble, s.self) &&
            is_copy(s.directory, system_medium());
   };
+  refuse_misplaced_restore(s.directory);
   if (check_directory(s.directory)) {
     refuse_unfinished(s.directory);
     try {
