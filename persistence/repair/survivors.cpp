@@ -6,6 +6,7 @@
 #include <optional>
 #include <tuple>
 
+#include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
@@ -14,6 +15,7 @@
 #include "persistence/directory/origin.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
+#include "persistence/log/commit_point.hpp"
 #include "persistence/log/journal.hpp"
 #include "persistence/log/lmdb_log.hpp"
 #include "persistence/store/file_io.hpp"
@@ -46,6 +48,7 @@ struct survivors::opened {
   log_records journal;  ///< behind what `log` has
 
   std::optional<shared_bytes> find(zxid_t) const;
+  void add_logged_epochs(survivor&, zxid_t committed) const;
 };
 
 std::optional<shared_bytes> survivors::opened::find(zxid_t zxid) const {
@@ -54,6 +57,24 @@ std::optional<shared_bytes> survivors::opened::find(zxid_t zxid) const {
   if (!log) return std::nullopt;
   auto found = log->find(std::array{zxid}, piece_bytes).records;
   return found.empty() ? std::nullopt : std::optional(found.front().payload);
+}
+
+void survivors::opened::add_logged_epochs(survivor& about, zxid_t committed) const {
+  // Only the record itself proves that the log before it is the committed history.
+  if (committed <= about.checkpoint || !find(committed)) return;
+  auto epochs = about.first <= about.checkpoint ? about.epochs : epoch_chain{};
+  const auto append = [&](const log_record& record) {
+    if (record.zxid <= about.checkpoint || record.zxid > committed) return;
+    if (const auto id = zab::epoch_id_of(record); id != 0 || !epochs.empty()) epochs.append(record.zxid, id);
+  };
+  log->visit(std::max(about.first, about.checkpoint), [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
+    if (payload)
+      append({zxid, shared_bytes::copy_of(*payload)});
+    else if (zxid < committed)
+      epochs = {};  // A chain has no gaps.
+  });
+  std::ranges::for_each(journal, append);
+  about.epochs = std::move(epochs);
 }
 
 survivors::survivors(const std::vector<std::filesystem::path>& directories, const progress& told) {
@@ -91,7 +112,7 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
   attempt([&] { about.owner = describe_owner(directory, on); });
   attempt([&] {
     auto state = std::make_unique<lmdb_state>(directory / "state", readers_map_size, on);
-    state->load(told);
+    about.epochs = state->load(told)->epochs();
     about.has_checkpoint = true;
     about.checkpoint = state->zxid();
     from.state = std::move(state);
@@ -132,6 +153,7 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     if (const auto last = from.find(about.last))
       about.last_ms = wire::flat_message(*last).get<wire::Transaction>().getTimeMs();
   });
+  attempt([&] { from.add_logged_epochs(about, read_commit_point(directory, on)); });
   attempt([&] { from.log->check_high_water(about.last, (directory / "log").string()); });
   attempt([&] {
     const auto damaged = from.log->damaged(about.first);

@@ -28,6 +28,7 @@ struct survivor {
   std::int64_t last_ms = 0;  ///< the time of `last`; 0: unknown
   zab::history_identity history;
   std::uint64_t ensemble_id = 0;  ///< 0: the nodes of its ensemble have not agreed on an id
+  epoch_chain epochs;             ///< of what is readable and known to be committed
 };
 
 class survivors {

@@ -14,6 +14,10 @@ using persistence::storage_error;
 
 namespace {
 
+bool have_forked(const persistence::survivor& one, const persistence::survivor& other) {
+  return conflicts(zab::relate({.epochs = one.epochs}, {.epochs = other.epochs}));
+}
+
 /// Epochs and zxids of different ensembles say nothing about which data is newer.
 void require_one_ensemble(const persistence::survivors& all) {
   const persistence::survivor* first = nullptr;
@@ -25,6 +29,13 @@ void require_one_ensemble(const persistence::survivors& all) {
                           " belong to different ensembles. Look at each with `troupe tree`, and name only the "
                           "directories of the ensemble that you want to recover");
   }
+  for (const auto& one : all.list())
+    for (const auto& other : all.list())
+      if (have_forked(one, other))
+        throw storage_error(
+            one.directory.string() + " and " + other.directory.string() +
+            " are forks: each has committed writes that the other lacks. Compare them with `troupe diff`, "
+            "and name only the directories of the fork that you want to recover");
 }
 
 void describe_tree(recovery_source& source, const tree::database& tree, std::int64_t time_ms) {
@@ -66,8 +77,9 @@ std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
   const auto added = found.begin() + static_cast<std::ptrdiff_t>(named.size());
   const auto identified = std::find_if(found.begin(), added, [](const auto& one) { return one.ensemble_id != 0; });
   for (auto one = added; one != found.end() && identified != added; ++one) {
-    if (one->ensemble_id == 0 || one->ensemble_id == identified->ensemble_id) continue;
-    env.warn(one->directory.string() + " is not used, because it belongs to another ensemble");
+    const bool is_fork = std::any_of(found.begin(), added, [&](const auto& other) { return have_forked(*one, other); });
+    if (!is_fork && (one->ensemble_id == 0 || one->ensemble_id == identified->ensemble_id)) continue;
+    env.warn(one->directory.string() + " is not used, because it belongs to another ensemble or fork");
     std::erase(directories, one->directory);
   }
   if (directories.size() == found.size()) return all;
