@@ -20,5 +20,8 @@ troupe_pure_library(commit troupe_extension troupe_tree troupe_session troupe_me
 troupe_pure_library(watch troupe_commit)
 troupe_pure_library(zab troupe_commit troupe_health)
 
+troupe_add_folder(troupe_orders STATIC cluster/orders HEADERS pure COLD)
+target_link_libraries(troupe_orders PUBLIC troupe_members)
+
 troupe_add_folder(troupe_status STATIC cluster/status HEADERS pure COLD)
 target_link_libraries(troupe_status PUBLIC troupe_zab troupe_backup_state)

@@ -28,7 +28,7 @@ target_link_libraries(troupe_backup_repository PRIVATE ${libraries})
 set_property(GLOBAL APPEND PROPERTY TROUPE_HOT_TARGETS troupe_backup_repository)
 troupe_add_folder(troupe_backup STATIC persistence/backup EXCLUDE /repository/ ONE_BATCH HEADERS pure COLD)
 target_sources(troupe_backup PRIVATE $<TARGET_OBJECTS:troupe_backup_repository>)
-target_link_libraries(troupe_backup PUBLIC troupe_backup_state troupe_persistence
+target_link_libraries(troupe_backup PUBLIC troupe_backup_state troupe_orders troupe_persistence
                       PRIVATE ${ZSTD} OpenSSL::Crypto CURL::libcurl EXPAT::EXPAT)
 
 # ZooKeeper's files, read and written. Apart, because only they need zlib and snappy.

@@ -1,6 +1,6 @@
 # One .capnp file per conversation; the C++ code is generated into the build tree, so that includes read "schema/x.capnp.h".
 configure_file(version.hpp.in ${PROJECT_BINARY_DIR}/generated/schema/version.hpp)
-set(capnp_files backup client election link records request_types status zab)
+set(capnp_files backup client election link orders records request_types status zab)
 set(generated)
 foreach(name IN LISTS capnp_files)
   set(out ${PROJECT_BINARY_DIR}/generated/schema/${name}.capnp)

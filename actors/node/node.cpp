@@ -30,6 +30,7 @@
 #include "actors/node/listening.hpp"
 #include "actors/node/node_data.hpp"
 #include "actors/node/node_tls.hpp"
+#include "actors/node/order_desk.hpp"
 #include "actors/node/port_mover.hpp"
 #include "actors/node/service_manager.hpp"
 #include "actors/node/signals.hpp"
@@ -118,12 +119,13 @@ class node_process {
  public:
   /// `file`: the configuration as it was read. The references outlive the node.
   node_process(const node_config& file, const node_config& config, const node_types& types, const reload_source& source,
-               caf::actor_system_config& caf_config, bool has_mirror)
+               caf::actor_system_config& caf_config, bool has_mirror, orders::past_orders past)
       : file_(file),
         config_(config),
         types_(types),
         source_(source),
         env_(config.data_dir, addresses_in_file(file, config)),
+        gate_(std::move(past), env_.monotonic_ms()),
         system_(caf_config),
         more_threads_(system_, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once),
         mirror_thread_(system_, has_mirror ? 1 : 0, end_at_once),
@@ -148,6 +150,7 @@ class node_process {
     reloader reload(source_);
     add_reload_hooks(reload, tls);
     const auto shut_down = [&](const char* name) {
+      was_signalled_ = true;
       manager.stopping();
       all_.supervisor.send(msg::shut_down{name});
     };
@@ -159,13 +162,17 @@ class node_process {
     if (web)
       web->start({all_.gateways.front(), gateway_of(config_).admin, &stats_, loops_, all_.log_writer, all_.commit,
                   actor_gateway, tls.of_http(), tls.of_metrics()});
+    const auto pause_watch = watch_for_pause(config_.data_dir, [this] { restart_for_command(); });
     loop_.run();
     web = nullptr;
     if (all_.port_mover) caf::anon_send_exit(all_.port_mover.actor(), caf::exit_reason::user_shutdown);
   }
 
   /// Returns the exit code, or exits if the actor system would wait for ever.
-  int finish() {
+  int finish(void (*start_again)()) {
+    if (code_ == 0 && restarts_for_command_) code_ = starts_again;
+    if (code_ == starts_again && was_signalled_) code_ = 0;
+    if (const auto& order = gate_.accepted(); order && code_ == starts_again) store_order(config_.data_dir, *order);
     if (code_ == 0 && all_.backup) archive_last_transactions(config_, stats_.backups.get().archive, stats_.zxid);
     for (int i = 0; *stragglers_ > 0 && i < stragglers_end_ms; i += 10)
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -173,6 +180,7 @@ class node_process {
       spdlog::warn(
           "shutdown: a custom request type, plug-in actor or DNS lookup is still running; exiting without waiting");
       spdlog::shutdown();
+      if (code_ == starts_again) start_again();
       std::_Exit(code_ == starts_again ? 1 : code_);
     }
     types_.requests->how = nullptr;  // Its actors must end before the actor system can.
@@ -180,6 +188,17 @@ class node_process {
   }
 
  private:
+  void restart_for_command() {
+    if (!restarts_for_command_.exchange(true)) all_.supervisor.send(msg::shut_down{"recovery or restore"});
+  }
+
+  std::string on_command(std::string_view order, const peer::options& links) {
+    const auto state =
+        gate_.on_order(orders::decode_order(order), observed_state(stats_.status, links), env_.monotonic_ms());
+    if (gate_.accepted()) restart_for_command();
+    return encode(state);
+  }
+
   void prepare_statistics(const node_data& data) {
     stats_.of_clients.resize(loops_.size());
     for (auto* each : loops_)
@@ -205,7 +224,8 @@ class node_process {
     links.certificates = tls.of_links();
     if (dials_names(links)) resolver_ = io::spawn_resolver(system_);
     all_.links =
-        spawn<peer::peer_links>(system_, &loop_, std::move(ports.peers), std::move(links), stats_, stats_.events);
+        spawn<peer::peer_links>(system_, &loop_, std::move(ports.peers), std::move(links), stats_, stats_.events,
+                                peer::command_handler(std::bind_front(&node_process::on_command, this)));
     auto of_client_port = gateway_of(config_);
     if (config_.client_port_tls)
       of_client_port.detect_tls = [&tls](unique_fd fd, io::peer_name from) {
@@ -315,6 +335,9 @@ class node_process {
   const reload_source& source_;
   // The destructor of the actor system waits for all actors, so what they refer to comes before it.
   system_environment env_;
+  orders::gate gate_;
+  std::atomic<bool> restarts_for_command_ = false;
+  bool was_signalled_ = false;
   node_stats stats_;
   std::unique_ptr<audit::trail> audit_;
   caf::actor_system system_;
@@ -334,7 +357,10 @@ class node_process {
 
 }  // namespace
 
-int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
+int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source,
+             void (*start_again)()) {
+  auto past = settle_orders(given);
+  if (!past) return 0;
   if (given.mirrors()) recopy_if_requested(given);
   auto config = with_known_members(with_start_addresses(given));
   const auto types = open_node_types(config);
@@ -347,13 +373,13 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   }
   auto ports = open_ports(config);
   auto web = open_http_ports(config);
-  node_process node(given, config, types, source, caf_config, data.mirror.has_value());
+  node_process node(given, config, types, source, caf_config, data.mirror.has_value(), std::move(*past));
   try {
     node.run(data, ports, std::move(web), on_signal);
   } catch (const std::exception& e) {
     end_at_once(e);
   }
-  return node.finish();
+  return node.finish(start_again);
 }
 
 }  // namespace troupe

@@ -8,11 +8,12 @@
 
 namespace troupe {
 
-/// The node found its data damaged: a new process on the same directory heals (persistence/repair/healing.hpp).
+/// A new process on the same directory repairs the data (persistence/repair/healing.hpp) or replaces it (order_desk.hpp).
 inline constexpr int starts_again = 75;
 
 /// Runs until SIGTERM or SIGINT (returns 0) or until the node must not go on (returns 1 or starts_again; the log says why). Throws
 /// persistence::storage_error or std::system_error, in one clear line, when it cannot start.
-int run_node(const node_config&, caf::actor_system_config&, const reload_source&);
+/// `start_again` replaces the process. It is called instead of returning starts_again if a thread does not end.
+int run_node(const node_config&, caf::actor_system_config&, const reload_source&, void (*start_again)());
 
 }  // namespace troupe

@@ -6,6 +6,7 @@
 
 #include "actors/environment.hpp"
 #include "base/resident_memory.hpp"
+#include "persistence/backup/operations/node_orders.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/instance_file.hpp"
@@ -69,6 +70,7 @@ class system_environment final : public environment {
   zab::history_identity inherited_history() const override {
     return persistence::read_history_file(data_dir_, medium_);
   }
+  std::uint8_t wanted_voters() const override { return backup::read_last_order(data_dir_, medium_).wanted_voters; }
 
  private:
   std::filesystem::path data_dir_;

@@ -147,7 +147,7 @@ void peer_links::drop(link& l, const std::string& why, bool expected) {
   l.fd.reset();
   if (was == link::phase::up)
     on_lost(l, why, expected);
-  else
+  else if (!l.command_answered)
     on_failed(l.peer, l.greeting.peer_address, why);
   auto it = std::find_if(links_.begin(), links_.end(), [&](auto& o) { return o.get() == &l; });
   gone_.push_back(std::move(*it));

@@ -24,7 +24,8 @@ enum class kind : std::uint16_t {
   proof = 5,
   backup = 6,
   status = 7,
-  mirror = 8
+  mirror = 8,
+  command = 9  ///< from and to `troupe recover` or `troupe restore`, instead of a Hello
 };
 
 struct header {

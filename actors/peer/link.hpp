@@ -8,6 +8,7 @@
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_stream.hpp"
+#include "actors/peer/command_exchange.hpp"
 #include "actors/peer/frames.hpp"
 #include "actors/peer/peer_rules.hpp"
 #include "actors/peer/segment_counter.hpp"
@@ -60,6 +61,8 @@ class link final : public io::fd_handler {
   std::int64_t since_ms = 0, heard_ms = 0, sent_ms = 0;
   std::int64_t told_ms = 0;  ///< last frame, or last msg::receiving in the middle of one
   handshake greeting;
+  std::unique_ptr<command_exchange> command;  ///< null unless the other end is a command
+  bool command_answered = false;
   segment_counter segments;
   std::int64_t counted_ms = 0;  ///< when `segments` was last taken
 

@@ -9,13 +9,14 @@
 namespace troupe::peer {
 
 peer_links::peer_links(caf::actor_config& cfg, io::io_thread* loop, io::listener l, options o, link_stats& stats,
-                       event_log events)
+                       event_log events, command_handler on_command)
     : isolated_actor(cfg, loop, "peer connections"),
       loop_(*loop),
       listener_(std::move(l)),
       rules_(std::move(o), io::io_thread::clock_us() / 1000),
       stats_(stats),
-      events_(events) {
+      events_(events),
+      on_command_(std::move(on_command)) {
   if (options_.heartbeat_ms <= 0 || options_.timeout_ms <= 2 * options_.heartbeat_ms)
     throw std::logic_error("peer-timeout " + std::to_string(options_.timeout_ms) + " ms is not above 2 heartbeats of " +
                            std::to_string(options_.heartbeat_ms) + " ms");

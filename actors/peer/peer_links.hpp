@@ -42,7 +42,8 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
                          public link_owner {
  public:
   /// A node without a peer port gives a listener without a descriptor. Throws std::logic_error for options that contradict each other.
-  peer_links(caf::actor_config&, io::io_thread* loop, io::listener, options, link_stats&, event_log);
+  peer_links(caf::actor_config&, io::io_thread* loop, io::listener, options, link_stats&, event_log,
+             command_handler = {});
 
   caf::behavior make_behavior() override;
   void on_exit() override;
@@ -98,6 +99,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   void receive(link&);
   void receive_some(link&);
   bool continue_handshake(link&, kind, const shared_bytes& body);  ///< false: the connection is closed
+  bool continue_command(link&, const shared_bytes& body);          ///< likewise
 
   io::io_thread& loop_;
   io::listener listener_;
@@ -105,6 +107,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   const options& options_ = rules_.settings();
   link_stats& stats_;
   event_log events_;
+  command_handler on_command_;
   problem_log problems_;
   actors::memory_reporter output_memory_{&health::memory_use::buffers};
   inbox self_;  ///< keeps the actor alive while the loop points at it

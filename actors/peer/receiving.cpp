@@ -11,6 +11,16 @@
 
 namespace troupe::peer {
 
+namespace {
+
+bool is_expected_frame(const link& l, kind what) {
+  if (what == kind::command) return l.state == link::phase::accepted && !l.command_answered;
+  if (l.state == link::phase::up) return what != kind::hello && what != kind::proof;
+  return !l.command && what == (l.state == link::phase::proving ? kind::proof : kind::hello);
+}
+
+}  // namespace
+
 void peer_links::on_link_ready(link& l, std::uint32_t events) {
   if (l.state == link::phase::connecting) return on_connected(l);
   if (!is_readable(l)) return;
@@ -54,12 +64,12 @@ void peer_links::receive_some(link& l) {
     kind what{};
     shared_bytes body;
     auto up = l.state == link::phase::up;
-    auto r = l.in.next(up ? options_.max_frame : options_.max_hello, what, body);
+    const auto limit_before_up = l.command ? max_command_frame : options_.max_hello;
+    auto r = l.in.next(up ? options_.max_frame : limit_before_up, what, body);
     if (r == frame_reader::result::incomplete) break;
     l.told_ms = l.heard_ms;
-    const bool of_handshake = what == kind::hello || what == kind::proof;
-    const bool expected = up ? !of_handshake : what == (l.state == link::phase::proving ? kind::proof : kind::hello);
-    if (r == frame_reader::result::malformed || !expected || (what == kind::heartbeat && !body.empty())) {
+    if (r == frame_reader::result::malformed || !is_expected_frame(l, what) ||
+        (what == kind::heartbeat && !body.empty())) {
       wrong = "the peer sent a malformed frame";
       break;
     }
@@ -86,7 +96,31 @@ void peer_links::receive_some(link& l) {
   to_.broadcast.send(msg::receiving{l.peer});
 }
 
+bool peer_links::continue_command(link& l, const shared_bytes& body) try {
+  if (!on_command_) throw std::runtime_error("this node takes no orders");
+  if (l.command) {
+    require_member_certificate(options_, l.greeting);
+    l.out.push(kind::command, l.command->seal(on_command_(l.command->open(body), options_)));
+    l.command_answered = true;
+  } else {
+    l.command = std::make_unique<command_exchange>(exchange_of_node(options_));
+    l.command->take_challenge(body);
+    l.out.push(kind::command, l.command->challenge());
+  }
+  flush(l);  // An accepted order ends this actor.
+  return l.state != link::phase::gone;
+} catch (const command_denied& e) {
+  l.out.push(kind::command, denial_frame(e));
+  l.flush();
+  drop(l, e.what());
+  return false;
+} catch (const std::runtime_error& e) {
+  drop(l, e.what());
+  return false;
+}
+
 bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body) {
+  if (what == kind::command) return continue_command(l, body);
   const auto step =
       what == kind::hello ? rules_.on_hello(l.greeting, body, loop_.now_ms()) : rules_.on_proof(l.greeting, body);
   const auto& said = l.greeting.said;

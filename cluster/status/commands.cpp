@@ -158,6 +158,11 @@ std::string node_commands::for_node(const std::string& arguments) const {
   return on_node("troupe " + arguments + " " + config_option());
 }
 
+std::string node_commands::for_node_with_input(const std::string& arguments) const {
+  if (deployed_.started_by != started_by::kubernetes) return for_node(arguments);
+  return "kubectl exec -it " + word_or(deployed_.name, "POD") + " -- troupe " + arguments + " " + config_option();
+}
+
 std::string node_commands::for_http_port(const std::string& arguments) const {
   if (http_url_.empty()) return {};
   return on_node("troupe " + arguments + " --node=" + shell_word(http_url_));

@@ -35,6 +35,8 @@ class node_commands {
   std::string for_ensemble(const std::string& arguments) const;
   /// `troupe ARGUMENTS` with the option that names the node's configuration file.
   std::string for_node(const std::string& arguments) const;
+  /// The same for a subcommand that asks a question.
+  std::string for_node_with_input(const std::string& arguments) const;
   /// `troupe ARGUMENTS` with the option that names the HTTP port. Empty if there is none.
   std::string for_http_port(const std::string& arguments) const;
   /// Both are quoted, and placeholders if unknown.

@@ -18,6 +18,9 @@ namespace {
 using zab::discovery_verdict;
 using zab::voter_data;
 
+/// The releases that know this feature level can be recovered while they run.
+constexpr level_t orders_since = 7;
+
 /// Who takes part in the next election.
 struct electorate {
   explicit electorate(const ensemble_view& view) {
@@ -97,12 +100,7 @@ void add_copy_remedies(const ensemble_view& view, const electorate& voters, std:
 
 /// An observer may have more transactions than the voters that are left, and so may the backup repository.
 /// A node that has lost its data has an empty log, but `recover` also reads the files that the node has set aside.
-void add_recovery(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
-  std::vector<node_id> intact;
-  for (const auto& node : view.nodes)
-    if (node.report && node.report->data == voter_data::intact && !voters.forgetful.contains(node.id))
-      intact.push_back(node.id);
-  if (!voters.missing.empty() && view.members.quorum(intact)) return;  // They only cannot reach each other.
+void add_offline_recovery(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
   const node_report* newest = nullptr;
   std::string all_data;
   std::vector<node_id> set_aside;
@@ -143,6 +141,32 @@ void add_recovery(const ensemble_view& view, const electorate& voters, std::vect
                 "troupe recover --data=" + node.data_dir() + copies + options,
                 {},
                 true});
+}
+
+void add_recovery(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
+  std::vector<node_id> intact;
+  for (const auto& node : view.nodes)
+    if (node.report && node.report->data == voter_data::intact && !voters.forgetful.contains(node.id))
+      intact.push_back(node.id);
+  if (!voters.missing.empty() && view.members.quorum(intact)) return;  // They only cannot reach each other.
+  bool has_data = false;
+  bool has_corrupt_data = false;
+  bool takes_orders = true;
+  for (const auto& node : view.nodes) {
+    if (!node.report) continue;
+    has_data |= node.report->last_logged != 0;
+    has_corrupt_data |= node.report->repairing || node.report->data == voter_data::lost;
+    takes_orders &= node.report->known_level >= orders_since;
+  }
+  // Only a recovery from the directories can join what is readable in each of them.
+  if (has_corrupt_data || !takes_orders) add_offline_recovery(view, voters, to);
+  if (!has_data || !takes_orders) return;
+  to.push_back(
+      {"Only if the missing data is gone for good: make the running nodes a new ensemble. The command prints its "
+       "plan, and asks. Writes that were only in the missing data are lost, and all sessions expire.",
+       node_commands(view, command_node(view)).for_node_with_input("recover"),
+       {},
+       true});
 }
 
 finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
@@ -186,6 +210,7 @@ finding failed_bootstrap(const ensemble_view& view, discovery_verdict verdict) {
   } else if (verdict == discovery_verdict::bootstrap_not_allowed) {
     found.summary = "no voter has data, and auto-bootstrap is false";
     found.remedies.push_back({"If these nodes belong to an existing ensemble, start its other nodes."});
+    found.remedies.push_back({"If all data is lost, restore a backup.", node.for_node_with_input("restore"), {}, true});
     found.remedies.push_back(
         {"To bootstrap a new ensemble, mark every node as new, as this does for " + node_text(command_node(view)) + ".",
          node.on_node("touch " + node.data_dir() + "/new") + " && " + node.restart()});

@@ -76,7 +76,7 @@ class FindingTest(unittest.TestCase):
         """Runs the command of the first remedy that has this text, as an operator would paste it into a shell."""
         command = next(one["command"] for one in finding["remedies"] if text in one["text"])
         done = subprocess.run(["bash", "-c", command], env=dict(os.environ, PATH="%s:%s" % (self.dir, os.environ["PATH"])),
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False)
+                              input="y\n", capture_output=True, text=True, timeout=120, check=False)
         if check:
             self.assertEqual(done.returncode, 0, "%s\n%s%s" % (command, done.stdout, done.stderr))
         return done.stdout + done.stderr
@@ -499,10 +499,7 @@ class Backups(FindingTest):
             shutil.rmtree(e.data(node))
         e.restart(3)
         finding = self.wait_for_finding("no-quorum", "only 1 of 3")
-        self.assertIn("--use=repository", self.run_remedy(finding, "gone for good", check=False))
-        recovery = finding["remedies"][-1]
-        recovery["command"] = recovery["command"].replace("--in-place", "--in-place --use=repository")
-        self.run_remedy(finding, "gone for good")
+        self.assertIn("from the repository", self.run_remedy(finding, "gone for good"))
         self.wait_until_gone("no-quorum")
         self.assertTrue(self.client().exists("/late"))
 

@@ -18,6 +18,7 @@ ALLOWED = {
     "cluster/backup": "cluster/tree",
     "cluster/members": "cluster",
     "cluster/health": "cluster/members",
+    "cluster/orders": "cluster/members",
     "cluster/extension": "cluster/tree",
     "cluster/commit": "cluster cluster/tree cluster/session cluster/members cluster/extension",
     "cluster/watch": "cluster cluster/tree cluster/commit",
@@ -33,7 +34,7 @@ ALLOWED = {
     "persistence/repair": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
                           "persistence/checkpoint persistence/directory",
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "
-                          "persistence/directory persistence/repair cluster/backup cluster/members",
+                          "persistence/directory persistence/repair cluster/backup cluster/members cluster/orders",
     "persistence/zookeeper": "cluster/tree persistence/store",
 
     "actors/io": "",

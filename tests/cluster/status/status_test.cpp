@@ -265,6 +265,9 @@ TEST_CASE("a recovery starts from an observer that has more than the voters, and
   const auto recovery = s.first().remedies.back();
   CHECK(recovery.text.find("run this for node 2") != std::string::npos);
   CHECK(recovery.command == "troupe recover --data=/var/lib/troupe --in-place --config-file=/etc/troupe/node.conf");
+  s.report(1).known_level = known_level;
+  s.report(2).known_level = known_level;
+  CHECK(s.first().remedies.back().command == "troupe recover --config-file=/etc/troupe/node.conf");
 }
 
 TEST_CASE("a recovery includes the files that nodes have set aside") {

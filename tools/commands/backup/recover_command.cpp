@@ -6,6 +6,8 @@
 #include "cluster/members/membership.hpp"
 #include "persistence/backup/operations/recovery.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/recover_online.hpp"
+#include "tools/commands/backup/running_nodes.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
@@ -23,6 +25,7 @@ struct recover_options {
   std::string use;
   bool in_place = false;
   bool dry_run = false;
+  bool yes = false;
 };
 
 std::string moment_of_source(const backup::recovery_source& source) { return moment_text(source.zxid, source.time_ms); }
@@ -110,11 +113,7 @@ void execute_recovery(const backup::recovery& operation, const backup::recovery_
   });
 }
 
-int recover(recover_options& o) {
-  complete(o.place);
-  if (o.use == "repository" && !o.place.is_named()) throw usage_error("recover: --repository=WHERE is missing");
-  if (o.data.empty() && o.place.node) o.data.push_back(o.place.node->data_dir);
-  if (o.data.empty()) throw usage_error("recover: --data=DATA-DIR is missing; without any data, use `troupe restore`");
+int recover_directories(const recover_options& o) {
   command_environment env(o.place);
   backup::recovery operation(env, recovery_request_of(o));
   const auto& data = operation.data();
@@ -138,7 +137,8 @@ int recover(recover_options& o) {
     print_choice("repository", archive, "the data directories", data, operation.loss_of(archive));
   }
   if (o.into.empty() && !o.in_place) {
-    std::cout << "Nothing was changed. --in-place or --into=DATA-DIR writes the data for a new ensemble.\n";
+    std::cout << "Nothing was changed. --in-place or --into=DATA-DIR writes the data for a new ensemble.\nOr start the "
+                 "nodes that are left, and run `troupe recover --config-file=FILE` beside one of them.\n";
     return std::cout.flush() && operation.is_possible() ? 0 : 1;
   }
   const auto plan = operation.plan();
@@ -153,14 +153,55 @@ int recover(recover_options& o) {
   return std::cout.flush() ? 0 : 1;
 }
 
+/// Unlike the other commands, this one also takes the file of a node without `backup`, and another repository beside it.
+void complete_optional_repository(backup_place& place) {
+  if (place.source.empty()) return complete(place);
+  auto node = config_of(place.source);
+  if (!node.backup.on() || place.config.on()) place.source = {};
+  complete(place);
+  place.node = std::move(node);
+}
+
+int recover_configured_node(recover_options& o, const node_config& node) {
+  require_owner_rights(node);
+  if (persistence::is_used_by_node(node.data_dir) || persistence::is_paused(node.data_dir) ||
+      (o.yes && node.peer_address)) {
+    if (!node.peer_address)
+      throw std::runtime_error(
+          "this standalone node runs, and needs no quorum. Nothing was changed; see `troupe restore`");
+    const auto consent = o.yes || o.in_place ? recovery_consent::given : recovery_consent::ask;
+    return recover_online(node, o.place, recovery_request_of(o).choice,
+                          o.dry_run ? recovery_consent::dry_run : consent);
+  }
+  o.data = {node.data_dir};
+  o.in_place |= o.yes;
+  command_environment env(o.place);
+  if (o.in_place && node.peer_address) require_no_serving_peer(node, env);
+  return recover_directories(o);
+}
+
+int recover(recover_options& o) {
+  complete_optional_repository(o.place);
+  if (o.use == "repository" && !o.place.is_named()) throw usage_error("recover: --repository=WHERE is missing");
+  if (!o.data.empty()) return recover_directories(o);
+  if (!o.place.node)
+    throw usage_error(
+        "recover: --config-file=FILE, --zoo-cfg=FILE or --data=DATA-DIR is missing; without any data, use `troupe "
+        "restore`");
+  if (o.into.empty()) return recover_configured_node(o, *o.place.node);
+  o.data = {o.place.node->data_dir};
+  return recover_directories(o);
+}
+
 }  // namespace
 
 run_command add_recover(CLI::App& app) {
   auto options = std::make_shared<recover_options>();
-  auto* command = app.add_subcommand("recover",
-                                     "Recovers from the permanent loss of a quorum. Prints what the remaining data\n"
-                                     "directories and the backup repository hold, and what each choice loses. Creates\n"
-                                     "a new ensemble only with --in-place or --into.");
+  auto* command =
+      app.add_subcommand("recover",
+                         "Recovers from the permanent loss of a quorum. With the configuration file of a\n"
+                         "running node: prints a plan with what is lost, asks, and makes the reachable nodes\n"
+                         "the ensemble. For stopped nodes: --data, with --in-place or --into.");
   command->add_option("--data", options->data, "the data-dir of a stopped node, intact or corrupted; repeatable")
       ->type_name("DATA-DIR")
       ->allow_extra_args(false);
@@ -171,13 +212,12 @@ run_command add_recover(CLI::App& app) {
       ->add_flag("--in-place", options->in_place,
                  "writes into the directories of --data; their files move to DATA-DIR/before-TIME")
       ->excludes("--into");
+  command->add_flag("--yes", options->yes, "carries out the plan without asking")->excludes("--data", "--into");
   add_place_options(*command, options->place);
-  command
-      ->add_option("--use", options->use, "`data` or `repository`; required if the repository is ahead or unreadable")
+  command->add_option("--use", options->use, "`data` or `repository`; the command says when you must choose")
       ->type_name("SOURCE")
       ->check(CLI::IsMember({"data", "repository"}));
-  command->add_flag("--dry-run", options->dry_run,
-                    "checks the choice and the directories, and only prints what would be written");
+  command->add_flag("--dry-run", options->dry_run, "only prints the plan");
   return [options] { return recover(*options); };
 }
 

@@ -194,7 +194,7 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   fit_threads(config);
   int code = 2;
   try {
-    code = run_node(config, caf, source);
+    code = run_node(config, caf, source, start_again);
   } catch (const std::exception& e) {
     spdlog::shutdown();
     log_directly(config, spdlog::level::err, e.what());

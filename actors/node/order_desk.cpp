@@ -1,0 +1,136 @@
+#include "actors/node/order_desk.hpp"
+
+#include <signal.h>
+#include <spdlog/spdlog.h>
+#include <systemd/sd-daemon.h>
+
+#include <condition_variable>
+#include <random>
+
+#include "actors/backup/archive_file.hpp"
+#include "base/clock.hpp"
+#include "base/resident_memory.hpp"
+#include "cluster/status/ensemble_status.hpp"
+#include "persistence/backup/operations/local_directories.hpp"
+#include "persistence/backup/operations/node_orders.hpp"
+#include "persistence/directory/pause.hpp"
+#include "persistence/directory/set_aside.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr auto order_file = "order";
+/// A node that has died with an order must not found an ensemble when it boots days later.
+constexpr std::chrono::seconds order_lifetime{30};
+
+class starting_node final : public backup::local_directories {
+ public:
+  bool has_repository() const override { return false; }
+  backup::store& repository() override { throw std::logic_error("only the command reads the repository"); }
+  std::uint32_t repository_location() const override { return 0; }
+  backup::archive_state read_archive_state(const std::filesystem::path& data) override {
+    return read_archive_file(data).record.state;
+  }
+  void record_repository(const std::filesystem::path& data, std::uint64_t id, std::uint32_t location) override {
+    start_archive_file(data, id, location);
+  }
+  std::int64_t now_ms() override { return system_clock_ms(); }
+  void sleep_ms(std::int64_t duration) override { std::this_thread::sleep_for(std::chrono::milliseconds(duration)); }
+  std::uint32_t random() override { return std::random_device{}(); }
+  void warn(const std::string& text) override { spdlog::warn(text); }
+};
+
+std::jthread repeat_in_background(std::function<void()> step) {
+  return std::jthread([step = std::move(step)](const std::stop_token& stop) {
+    std::mutex unshared;
+    std::condition_variable_any stopped;
+    std::unique_lock lock(unshared);
+    while (!stopped.wait_for(lock, stop, std::chrono::milliseconds(500), [&] { return stop.stop_requested(); })) step();
+  });
+}
+
+/// False if SIGTERM or SIGINT ends the wait.
+bool wait_while_paused(const std::filesystem::path& data) {
+  if (persistence::is_paused(data)) spdlog::info("waiting while a restore or recovery writes " + data.string());
+  sigset_t stopping;
+  sigemptyset(&stopping);
+  sigaddset(&stopping, SIGTERM);
+  sigaddset(&stopping, SIGINT);
+  constexpr timespec poll{0, 20'000'000};
+  while (persistence::is_paused(data))
+    if (::sigtimedwait(&stopping, nullptr, &poll) > 0) return false;
+  return true;
+}
+
+void attempt_stored_order(const node_config& file, orders::past_orders& past) try {
+  auto& disk = persistence::system_medium();
+  const auto name = file.data_dir / order_file;
+  if (!disk.exists(name)) return;
+  const auto stored = disk.open(name, persistence::medium::mode::read);
+  const auto age = std::filesystem::file_time_type::clock::now() - std::filesystem::last_write_time(name);
+  // An order that ends the process must not do so at every start. Its command repeats it.
+  disk.move(name, {});
+  if (!stored || age > order_lifetime) return;
+  past.attempted = orders::decode_order(stored->read_at(stored->size(), 0));
+  starting_node machine;
+  backup::carry_out(machine, past.attempted, backup::on_this_machine(file.data_dir, file.membership()));
+  release_free_memory();
+  spdlog::warn(fmt::format("an operator has made a new ensemble from the data on node {}; the previous files are in {}",
+                           past.attempted.source, persistence::last_set_aside(file.data_dir).string()));
+} catch (const std::exception& e) {
+  past.failure = e.what();
+  spdlog::error("the recovery or restore has failed on this node: " + past.failure);
+}
+
+void locate_earlier_data(orders::position& earlier, const std::filesystem::path& data) {
+  if (earlier.last == 0) return;
+  if (earlier.set_aside.empty()) earlier.set_aside = persistence::last_set_aside(data).filename().string();
+  if (earlier.set_aside.empty() || !persistence::system_medium().exists(data / earlier.set_aside)) earlier = {};
+}
+
+}  // namespace
+
+orders::node_state observed_state(const status_board& board, const peer::options& links) {
+  const auto shown = board.get();
+  const auto* own = shown ? shown->view.report_of(links.self) : nullptr;
+  orders::node_state state{.id = links.self, .ensemble = links.ensemble, .restarting = own == nullptr};
+  if (own == nullptr) return state;
+  state.members = shown->view.members;
+  state.serving = own->has_leader() || own->role == status::node_role::mirror;
+  // The first write of an ensemble is its founding record.
+  const auto& identity = state.members.identity;
+  const bool writes_record = links.ensemble_level >= level_since("BeginMembers.identity");
+  state.has_written = own->has_leader() && (identity.id != 0 ? own->zxid >= identity.since : !writes_record);
+  state.corrupt = own->repairing || own->data == zab::voter_data::lost;
+  state.intact = own->data == zab::voter_data::intact;
+  for (const auto& link : own->links)
+    if (link.connected) state.connected.push_back(link.peer);
+  state.accepted_epoch = own->accepted_epoch;
+  state.data = {links.mark, links.history, own->epochs, own->epoch, own->last_logged};
+  return state;
+}
+
+void store_order(const std::filesystem::path& data, const orders::order& given) {
+  persistence::system_medium().replace(data / order_file, orders::encode(given));
+}
+
+std::optional<orders::past_orders> settle_orders(const node_config& file) {
+  // The process id is the same as before the restart, so systemd still expects signs of life.
+  const auto watchdog = repeat_in_background([] { ::sd_notify(0, "WATCHDOG=1"); });
+  if (!wait_while_paused(file.data_dir)) return std::nullopt;
+  orders::past_orders past;
+  attempt_stored_order(file, past);
+  persistence::adopt_next_data(file.data_dir);
+  past.done = backup::read_last_order(file.data_dir, persistence::system_medium());
+  locate_earlier_data(past.done.expected, file.data_dir);
+  return past;
+}
+
+std::jthread watch_for_pause(const std::filesystem::path& data, std::function<void()> on_pause) {
+  return repeat_in_background([data, on_pause = std::move(on_pause)] {
+    if (persistence::is_paused(data)) on_pause();
+  });
+}
+
+}  // namespace troupe::actors

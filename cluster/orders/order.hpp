@@ -1,0 +1,79 @@
+#pragma once
+/// What a command tells a running node, and what the node answers.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/members/history_relation.hpp"
+#include "cluster/members/membership.hpp"
+
+namespace troupe::orders {
+
+/// Which history some data belongs to, and where it ends.
+struct position {
+  std::string mark{};  ///< persistence/directory/ensemble_mark.hpp
+  zab::history_identity history{};
+  epoch_chain epochs{};     ///< of what is committed
+  epoch_t epoch = 0;        ///< the last one that the node has entered
+  zxid_t last = 0;          ///< the end of the transaction log; 0: there is no data
+  std::string set_aside{};  ///< the folder before-TIME that has this data; empty: the node runs on it
+};
+
+bool ends_alike(const position&, const position&);
+/// As an election compares them.
+bool is_older(const position&, const position& than);
+bool conflicts(const position&, const position&);
+
+enum class verb : std::uint8_t {
+  describe,
+  claim,    ///< refuse the orders of other commands for a while
+  release,  ///< end the claim
+  found,    ///< begin a new history with the node's data
+  follow,   ///< set the data aside, and wait for that of `target`
+};
+
+struct order {
+  verb what = verb::describe;
+  node_id to = 0;
+  std::uint64_t ticket = 0;  ///< random, for one run of a command
+  node_id source = 0;        ///< the node that has the new history first
+  position expected{};       ///< node_state::offered, as the plan has it
+  bool even_if_serving = false;
+  position target{};
+  zab::membership members{};  ///< of the new ensemble; none: those of the configuration files
+  std::uint8_t wanted_voters = 0;
+  epoch_t first_epoch = 0;  ///< the new ensemble begins above it
+};
+
+struct node_state {
+  node_id id = 0;
+  std::string ensemble{};
+  bool restarting = false;  ///< the remaining fields may be missing or outdated
+  bool serving = false;
+  bool has_written = false;  ///< it serves, and has applied a transaction that its ensemble has committed
+  bool intact = false;       ///< its vote counts in an election
+  bool corrupt = false;      ///< it has data that it cannot read
+  zab::membership members{};
+  std::uint8_t wanted_voters = 0;
+  std::vector<node_id> connected{};
+  epoch_t accepted_epoch = 0;
+  position data{};
+  position earlier{};             ///< what an order has set aside, as long as the node has no other data
+  std::uint64_t claimed_by = 0;   ///< a ticket
+  node_id claimed_for = 0;        ///< order::source of the last claim, even if that has expired
+  std::uint64_t done_ticket = 0;  ///< of the order that has made the node's data directory
+  std::string refusal{};          ///< of the order that this state answers
+
+  const position& offered() const { return earlier.last != 0 ? earlier : data; }
+  bool has_carried_out(const order&) const;
+};
+
+std::string encode(const order&);
+std::string encode(const node_state&);
+/// Both throw std::runtime_error if the bytes are malformed.
+order decode_order(std::string_view);
+node_state decode_state(std::string_view);
+
+}  // namespace troupe::orders

@@ -1,0 +1,99 @@
+#include "persistence/backup/operations/node_orders.hpp"
+
+#include <algorithm>
+
+#include "base/hex.hpp"
+#include "persistence/backup/operations/recovery.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/history_file.hpp"
+#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/origin.hpp"
+#include "persistence/directory/set_aside.hpp"
+#include "persistence/store/moving.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+constexpr auto last_order_file = "last-order";
+constexpr std::size_t longest_order = std::size_t{1} << 20;
+
+void require_planned_data(const surviving_data& found, const orders::position& planned) {
+  const auto& own = found.directories.front();
+  if (own.trouble.empty() && (own.last != planned.last || own.current_epoch != planned.epoch))
+    throw std::runtime_error("its data has changed since the plan was made");
+  if (found.zxid < planned.last)
+    throw std::runtime_error("its data is corrupt after " + to_hex(found.zxid) +
+                             ". Stop that node, and recover without it or with `troupe recover --data`");
+}
+
+void require_planned_archive(const archived_data& found, const orders::position& planned) {
+  if (found.zxid != planned.last)
+    throw std::runtime_error("the repository now ends at " + to_hex(found.zxid) + " instead of " +
+                             to_hex(planned.last) + "; if it grows, the other nodes still serve");
+  if (conflicts(zab::relate({planned.history, planned.epochs}, {found.origin.history, found.epochs})))
+    throw invalid_request(
+        "the repository is of another timeline than the nodes; choose --use=repository or --use=data");
+}
+
+/// Returns the first zxid of the new history.
+zxid_t found_in(const std::filesystem::path& staged, environment& env, const orders::order& given,
+                const std::filesystem::path& data, const progress& told) {
+  const bool from_repository = given.target.last != 0;
+  recovery_request request{
+      .data = {}, .into = {staged}, .choice = from_repository ? recovery_choice::repository : recovery_choice::data};
+  if (!from_repository) request.data = {given.expected.set_aside.empty() ? data : data / given.expected.set_aside};
+  recovery operation(env, request);
+  operation.survey(persistence::part_of(told, 0, 2));
+  auto plan = operation.plan();
+  if (from_repository)
+    require_planned_archive(operation.archive(), given.target);
+  else
+    require_planned_data(operation.data(), given.expected);
+  plan.accepted_epoch = std::max(plan.accepted_epoch, given.first_epoch);
+  operation.execute(plan, persistence::part_of(told, 1, 2));
+  return make_zxid(plan.epoch, 1);
+}
+
+}  // namespace
+
+ordered_directory on_this_machine(const std::filesystem::path& data, zab::membership listed) {
+  const auto replace = [data](const ordered_directory::writer& write) {
+    persistence::replace_data(data, [&](const std::filesystem::path& staged) {
+      write(staged, persistence::system_medium());
+      for (const auto& entry : std::filesystem::directory_iterator(staged))
+        persistence::inherit_owner(entry.path(), data);
+    });
+  };
+  return {data, std::move(listed), replace};
+}
+
+void carry_out(environment& env, const orders::order& given, const ordered_directory& directory, const progress& told) {
+  directory.replace([&](const std::filesystem::path& staged, persistence::medium& on) {
+    if (given.what == orders::verb::found) {
+      const auto origin = found_in(staged, env, given, directory.path, told);
+      // A directory that names its members would otherwise pass for one that has served together with them.
+      if (given.members.voters() > 1) persistence::share_origin(staged, origin, on);
+    } else {
+      persistence::write_mark(staged, given.target.mark, on);
+      persistence::write_history_file(staged, given.target.history, on);
+      inherit_repository(env, {directory.path}, false).record_in(env, staged);
+    }
+    record_order(given, staged, directory.listed, on);
+  });
+}
+
+void record_order(const orders::order& given, const std::filesystem::path& data, const zab::membership& listed,
+                  persistence::medium& on) {
+  if (!given.members.members.empty()) persistence::write_known_members(data, given.members, listed, on);
+  on.replace(data / last_order_file, orders::encode(given));
+}
+
+orders::order read_last_order(const std::filesystem::path& data, persistence::medium& on) try {
+  const auto file = on.open(data / last_order_file, persistence::medium::mode::read);
+  return file ? orders::decode_order(file->read_at(std::min(file->size(), longest_order), 0)) : orders::order{};
+} catch (const std::runtime_error&) {
+  return {};
+}
+
+}  // namespace troupe::backup
