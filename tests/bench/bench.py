@@ -12,6 +12,7 @@ import isolation
 import points
 import servers
 import tables
+import workloads
 
 BESIDE_ZOOKEEPER = ("deployed", "zookeeper", "stale-reads")  # the groups whose second side --against and --without-zookeeper replace
 
@@ -29,7 +30,8 @@ def arguments():
         prog="./dev bench", formatter_class=argparse.RawDescriptionHelpFormatter,
         description="Measures Troupe and Apache ZooKeeper in turn, and reports regressions against docs/benchmarks.md.",
         epilog="\n".join("%-13s %s" % (group, " ".join(members)) for group, members in points.SELECTIONS.items()) +
-        "\n\n./dev bench isolation --help: one client's latency during floods and faults")
+        "\n\n./dev bench isolation --help: one client's latency during floods and faults"
+        "\n./dev bench workloads --help: models of eight applications, with limited memory and bandwidth")
     parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone)")
     parser.add_argument("--write", action="store_true",
                         help="update docs/benchmarks.md and tests/bench/results.md; rows that other work disturbed are skipped")
@@ -131,9 +133,11 @@ def write(group, rows):
 def main():
     if sys.argv[1:2] == ["isolation"]:
         return isolation.main(sys.argv[2:])
-    how = arguments()
     for number in (signal.SIGTERM, signal.SIGHUP):  # as Ctrl-C does: everything is ended and removed on the way out
         signal.signal(number, lambda got, _: sys.exit("ended by " + signal.Signals(got).name))
+    if sys.argv[1:2] == ["workloads"]:
+        return workloads.main(sys.argv[2:])
+    how = arguments()
     print("Measuring on %s." % servers.this_cpu())
     failed, fallen = [], []
     for group, members in points.GROUPS.items():

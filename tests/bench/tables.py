@@ -123,6 +123,10 @@ def _place(text, group):
     return found
 
 
+def contents(text, group):
+    return _place(text, group).group(2)
+
+
 def table(head, rows):
     return "\n".join([line(head), "|" + "---|" * len(head), *map(line, rows)]) + "\n"
 

@@ -1,5 +1,6 @@
 """`./dev bench` works: its smallest form, and how it compares tables. Run as: bench.py FOLDER-OF-ITS-PROGRAMS"""
 import os
+import re
 import subprocess
 import sys
 import unittest
@@ -12,6 +13,7 @@ sys.path.insert(0, str(harness.SOURCE / "tests/bench"))
 import chart  # noqa: E402
 import tables  # noqa: E402
 import turns  # noqa: E402
+import workloads  # noqa: E402
 
 README = """# Title
 <!-- ./dev bench: zookeeper -->
@@ -101,6 +103,30 @@ class Turns(unittest.TestCase):
         slow = [2 * one for one in quiet]
         self.assertEqual(turns.percentile([quiet, slow], 0.99), 196)
         self.assertEqual(turns.interval_of_ratio([(slow, quiet)] * 5), (2, 2))
+
+
+class Workloads(unittest.TestCase):
+    def test_the_table_shows_missed_aims_and_failed_runs_and_keeps_other_rows(self):
+        ours = {"time": 2, "CPU": 3, "memory": 100, "disk": 50, "connections": 1, "link": 90, "others": 0}
+        theirs = {**ours, "CPU": 10, "memory": 200, "connections": 0}
+        text = workloads.written(README.replace("alone", "workloads"), workloads.cells("yarn", [ours, theirs]), CPU)
+        solr = workloads.cells("solr", [None, {**theirs, "others": 0.5}])
+        both = workloads.written(text, solr, CPU)
+        self.assertIn("| solr (disturbed) | failed / 2 |", both)
+        self.assertIn("| all |\n| yarn | 2 / 2 | 3 / 10 | 100 / 200 | 50 / 50 | 1 / 0 | 90 / 90 | CPU, connections |\n", both)
+        self.assertNotIn("yarn", workloads.written(text, solr, "another CPU"))
+
+    def test_the_smallest_form_of_each_application(self):
+        names = [name for name in workloads.WORKLOADS if "-" not in name]
+        done = subprocess.run(
+            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "workloads", "--only=troupe", "--scale=0.002", *names],
+            env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), capture_output=True, text=True, timeout=400)
+        if "cannot create a network namespace" in done.stderr:
+            self.skipTest("no right to a network of one's own")
+        if "tc is missing" in done.stderr:
+            self.skipTest("iproute2 is not installed")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(re.findall(r"(?m)^([a-z]+) .*\d", done.stdout), names)
 
 
 class SmallestForm(unittest.TestCase):

@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
                                                          {"stale-reads", run_stale_reads},
                                                          {"wait-read", run_wait_read},
                                                          {"directory", run_directory},
+                                                         {"workload", run_workload},
                                                          {"ephemerals", run_ephemerals}};
   return modes.at(o.mode)(o);
 }

@@ -14,6 +14,7 @@ int run_failover(options o);
 int run_stale_reads(options o);
 int run_wait_read(options o);
 int run_directory(options o);
+int run_workload(options o);
 int run_ephemerals(options o);
 
 }  // namespace zkload

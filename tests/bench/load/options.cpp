@@ -25,6 +25,7 @@ modes (default: closed- or open-loop load):
   --wait-read PATH     try until PATH can be read (give up after --seconds)
   --directory N        make N nodes in one directory, list it, delete them (with --take: the first half by troupe.queue-take)
   --ephemerals N       one session makes N ephemeral nodes in one directory, and closes
+  --workload NAME      an application of docs/benchmarks.md, at --scale F (1), on an empty server (with --clean-up: empties it again)
 options (defaults):
   --clients N (32)  --depth N (1)  --size BYTES (100)  --keys N (10000)  --seconds S (10)  --warmup S (3)
   --mix create=P,set=P,get=P,children=P,exists=P,sync=P,delete=P  percent, together 100 (get=100)
@@ -105,8 +106,8 @@ class parser {
 
   bool parse_mode() {
     constexpr std::array<std::string_view, 3> alone = {"ephemeral-churn", "failover", "stale-reads"};
-    constexpr std::array<std::string_view, 6> with_value = {"fill",      "sessions",  "watch-fanout",
-                                                            "wait-read", "directory", "ephemerals"};
+    constexpr std::array<std::string_view, 7> with_value = {"fill",      "sessions",   "watch-fanout", "wait-read",
+                                                            "directory", "ephemerals", "workload"};
     bool takes_value = std::find(with_value.begin(), with_value.end(), name_) != with_value.end();
     if (!takes_value && std::find(alone.begin(), alone.end(), name_) == alone.end()) return false;
     result_.mode = name_;
@@ -152,6 +153,10 @@ class parser {
       result_.seconds = std::strtod(value().c_str(), nullptr);
     } else if (name_ == "warmup") {
       result_.warmup = std::strtod(value().c_str(), nullptr);
+    } else if (name_ == "scale") {
+      result_.scale = std::strtod(value().c_str(), nullptr);
+    } else if (name_ == "clean-up") {
+      result_.clean_up = true;
     } else if (name_ == "mix") {
       result_.mix = parse_mix(value());
     } else if (name_ == "base") {

@@ -22,6 +22,7 @@ enum kind : std::uint32_t {
   kinds,
   close_kind,
   call_kind,
+  encoded_kind,
   ready_kind,      ///< the sync that a session begins with
   directory_kind,  ///< the create of a znode that others go into
 };
@@ -46,8 +47,10 @@ struct options {
   std::uint64_t seed = 1;
   double seconds = 10;
   double warmup = 3;
+  double scale = 1;
   std::array<unsigned, kinds> mix = {0, 0, 100};
   bool verify = false;
+  bool clean_up = false;
   bool take = false;
   bool hang_up = false;
   bool check_data = true;

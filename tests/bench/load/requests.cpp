@@ -5,8 +5,6 @@
 
 namespace zkload {
 
-constexpr std::int32_t all_permissions = 31;
-
 std::int32_t session_loop::begin_request(session& s, kind as, std::uint64_t key, std::uint64_t tag,
                                          std::uint64_t began) {
   s.xid = s.xid == INT32_MAX ? 1 : s.xid + 1;
@@ -62,6 +60,13 @@ void session_loop::call(session& s, const std::string& type, const std::string& 
   encoder e(s.out);
   e.i32(xid).i32(op_create).text("/zookeeper/call/" + type).text(json);
   e.i32(1).i32(all_permissions).text("world").text("anyone").i32(0);
+}
+
+void session_loop::encoded(session& s, opcode code, std::string_view body, kind as) {
+  std::int32_t xid = begin_request(s, as, 0, 0, 0);
+  encoder e(s.out);
+  e.i32(xid).i32(code);
+  s.out.append(body);
 }
 
 void session_loop::close_session(session& s) {

@@ -92,6 +92,7 @@ void session_loop::drop(session& s) {
   std::size_t unanswered = s.requests.size();
   s.requests.clear();
   s.in.clear();
+  s.skimmed_bytes = s.bytes_to_skip = 0;
   s.out.clear();
   s.sent = 0;
   if (s.redial) {
@@ -168,10 +169,13 @@ void session_loop::dial(session& s) {
 }
 
 void session_loop::readable(session& s) {
-  ssize_t size = recv(s.fd, received_.data(), received_.size(), 0);
+  ssize_t size = s.bytes_to_skip > 0
+                     ? recv(s.fd, received_.data(), std::min(s.bytes_to_skip, received_.size()), MSG_TRUNC)
+                     : recv(s.fd, received_.data(), received_.size(), 0);
   if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (size <= 0) return drop(s);
   now = s.last_receive = now_ns();
+  if (s.bytes_to_skip > 0) return skipped(s, std::size_t(size));
   if (s.in.empty()) {
     std::size_t used = read_frames(s, received_.data(), std::size_t(size));
     if (s.fd >= 0) s.in.assign(received_.data() + used, std::size_t(size) - used);
@@ -186,6 +190,13 @@ void session_loop::readable(session& s) {
   s.in.swap(in);
 }
 
+void session_loop::skipped(session& s, std::size_t size) {
+  s.bytes_to_skip -= size;
+  if (s.bytes_to_skip > 0) return;
+  read_frame(s, decoder(s.frame_start.data(), s.frame_start.data() + s.frame_start.size()));
+  s.skimmed_bytes = 0;
+}
+
 std::size_t session_loop::read_frames(session& s, const char* bytes, std::size_t size) {
   constexpr std::int32_t longest = 64 << 20;
   std::size_t at = 0;
@@ -195,8 +206,15 @@ std::size_t session_loop::read_frames(session& s, const char* bytes, std::size_t
       broken(s, format("frame of %d bytes", length));
       break;
     }
-    if (size - at - 4 < std::size_t(length)) break;
     const char* frame = bytes + at + 4;
+    if (std::size_t arrived = size - at - 4; arrived < std::size_t(length)) {
+      constexpr std::size_t kept_bytes = 64;
+      if (std::size_t(length) <= skim_above_bytes || arrived < kept_bytes) break;
+      s.frame_start.assign(frame, kept_bytes);
+      s.skimmed_bytes = std::size_t(length) - kept_bytes;
+      s.bytes_to_skip = std::size_t(length) - arrived;
+      return size;
+    }
     at += 4 + std::size_t(length);
     read_frame(s, decoder(frame, frame + length));
   }

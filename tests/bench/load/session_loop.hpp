@@ -34,7 +34,10 @@ struct session {
   bool pinned = false;   ///< to its server
   bool blocked = false;  ///< there is more to send than the socket takes
   std::string in, out;
-  std::size_t sent = 0;  ///< of `out`
+  std::size_t sent = 0;           ///< of `out`
+  std::string frame_start;        ///< of a frame that is being skimmed
+  std::size_t skimmed_bytes = 0;  ///< the rest of that frame
+  std::size_t bytes_to_skip = 0;  ///< the part of the rest that has not arrived
   std::deque<pending> requests;
   std::int32_t xid = 0;
   std::int64_t number = 0;
@@ -85,6 +88,7 @@ class session_loop {
   void sync(session& s, kind as = sync_kind, std::uint64_t began = 0);
   /// Of a request type of Troupe; answered as a create is.
   void call(session& s, const std::string& type, const std::string& json);
+  void encoded(session& s, opcode code, std::string_view body, kind as = encoded_kind);
   void close_session(session& s);
   void flush(session& s);
 
@@ -106,6 +110,9 @@ class session_loop {
   virtual void on_event(session& s, std::int32_t type, std::int32_t state, std::string_view path);
   virtual void on_ping(session& /*s*/, std::uint64_t /*ns*/) {}
 
+  /// `on_reply` may get only the start of a longer frame. The kernel discards the rest, which saves a herd gigabytes of copies.
+  std::size_t skim_above_bytes = SIZE_MAX;
+
   /// For requests that nothing may refuse.
   static bool expect_ok(const pending& request, std::int32_t error, const char* what);
 
@@ -115,6 +122,7 @@ class session_loop {
   void dial_some();
   void dial(session& s);
   void readable(session& s);
+  void skipped(session& s, std::size_t size);
   std::size_t read_frames(session& s, const char* bytes, std::size_t size);
   void read_frame(session& s, decoder d);
   void greeted(session& s, decoder& d);

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace zkload {
 
@@ -20,8 +21,14 @@ enum opcode : std::int32_t {
   op_get_children = 8,
   op_sync = 9,
   op_ping = 11,
+  op_check = 13,
+  op_multi = 14,
+  op_multi_read = 22,
+  op_set_watches2 = 105,
+  op_add_watch = 106,
   op_close_session = -11,
 };
+constexpr std::int32_t all_permissions = 31;
 /// Replies to no request of ours.
 enum special_xid : std::int32_t { event_xid = -1, ping_xid = -2 };
 
@@ -52,6 +59,7 @@ class decoder {
     at_ += size;
     return {at_ - size, std::size_t(size)};
   }
+  std::string_view rest() { return {std::exchange(at_, end_), end_}; }
   node_stat stat() {
     node_stat s;
     skip(4 * 8);  // czxid, mzxid, ctime, mtime
@@ -86,10 +94,35 @@ class decoder {
   bool good_ = true;
 };
 
-/// Appends one frame to a buffer; its length is filled in when the encoder goes.
-class encoder {
+/// Appends fields to a buffer.
+class field_writer {
  public:
-  explicit encoder(std::string& out) : out_(out), begin_(out.size()) { i32(0); }
+  explicit field_writer(std::string& out) : out_(out) {}
+
+  field_writer& i32(std::int32_t v) {
+    std::uint32_t bytes = htonl(std::uint32_t(v));
+    out_.append(reinterpret_cast<const char*>(&bytes), 4);
+    return *this;
+  }
+  field_writer& i64(std::int64_t v) { return i32(std::int32_t(v >> 32)).i32(std::int32_t(v)); }
+  field_writer& text(std::string_view s) {
+    i32(std::int32_t(s.size()));
+    out_.append(s);
+    return *this;
+  }
+  field_writer& flag(bool v) {
+    out_.push_back(char(v));
+    return *this;
+  }
+
+ protected:
+  std::string& out_;
+};
+
+/// Appends one frame to a buffer; its length is filled in when the encoder goes.
+class encoder : public field_writer {
+ public:
+  explicit encoder(std::string& out) : field_writer(out), begin_(out.size()) { i32(0); }
   encoder(const encoder&) = delete;
   encoder& operator=(const encoder&) = delete;
   ~encoder() {
@@ -97,24 +130,7 @@ class encoder {
     std::memcpy(out_.data() + begin_, &size, 4);
   }
 
-  encoder& i32(std::int32_t v) {
-    std::uint32_t bytes = htonl(std::uint32_t(v));
-    out_.append(reinterpret_cast<const char*>(&bytes), 4);
-    return *this;
-  }
-  encoder& i64(std::int64_t v) { return i32(std::int32_t(v >> 32)).i32(std::int32_t(v)); }
-  encoder& text(std::string_view s) {
-    i32(std::int32_t(s.size()));
-    out_.append(s);
-    return *this;
-  }
-  encoder& flag(bool v) {
-    out_.push_back(char(v));
-    return *this;
-  }
-
  private:
-  std::string& out_;
   std::size_t begin_;
 };
 

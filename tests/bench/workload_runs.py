@@ -1,0 +1,163 @@
+"""One run of a workload: a fresh server, its warm-up, the limited link, and what the server consumes."""
+import contextlib
+import ctypes
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import time
+
+import load_points
+import servers
+from servers import zoo_servers
+
+CLONE_NEWNET = 0x40000000
+PAYLOAD_SHARE = 1448 / 1514  # of an Ethernet frame, with TCP timestamps
+WARM_UP_SCALE = 0.02
+SAMPLE_S = 0.05
+LIBC = ctypes.CDLL(None)
+
+
+@dataclasses.dataclass
+class Workload:
+    script: str
+    request_mib: int = 1
+    memory_mib: int = 1024
+    mbit_per_s: int = 1000
+
+
+def cpu_seconds(task):
+    """`task` is the folder of a process or thread in /proc."""
+    fields = (task / "stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+class Standalone(servers.Servers):
+    def __init__(self, workload):
+        super().__init__("maxClientCnxns=0", ["-Djute.maxbuffer=%d" % (workload.request_mib * 2**20 - 1)], size=1,
+                         memory_mib=workload.memory_mib)
+        self.words = ["--workload", workload.script, "--timeout", 40_000]
+        self.peak_mib = 0
+
+    def process(self):
+        return pathlib.Path("/proc/%d" % self.pid(1))
+
+    def cpu_s(self):
+        return cpu_seconds(self.process())
+
+    def warm_up(self, how):
+        servers.zkload(self, *self.words, "--scale", min(how.scale, WARM_UP_SCALE), "--rounds", 2, "--seconds", how.timeout, "--clean-up")
+
+    def sample_memory(self):
+        time.sleep(SAMPLE_S)
+        found = re.search(r"RssAnon:\s*(\d+)", (self.process() / "status").read_text())
+        if not found:
+            raise servers.Failure("the server has exited:" + self.server_log(1).tail())
+        self.peak_mib = max(self.peak_mib, int(found[1]) / 1024)
+
+    def settle(self):
+        """A snapshot or checkpoint in progress belongs to the load before it."""
+        for _ in range(30):
+            before = self.cpu_s()
+            for _ in range(6):
+                self.sample_memory()
+            if self.cpu_s() - before < 0.015:
+                return
+
+    def disk_mb(self):
+        """What the block device has written, or None. /proc/PID/io would count Java's sockets, or whole folios for each dirty page."""
+        with open(self.path(1, "zoo.cfg")) as file:
+            LIBC.syncfs(file.fileno())
+            device = os.fstat(file.fileno()).st_dev
+        counters = pathlib.Path("/sys/dev/block/%d:%d/stat" % (os.major(device), os.minor(device)))
+        return int(counters.read_text().split()[6]) * 512e-6 if counters.exists() else None
+
+
+class Troupe(Standalone, zoo_servers.Troupe):
+    name = "Troupe"
+
+
+class ZooKeeper(Standalone, zoo_servers.ZooKeeper):
+    name = "ZooKeeper"
+    # Compiler threads must not exit, or `cpu_s` could not subtract their time.
+    java = [*servers.ZooKeeper.java, "-XX:+ExitOnOutOfMemoryError", "-XX:-UseDynamicNumberOfCompilerThreads"]
+
+    def __init__(self, workload):
+        super().__init__(workload)
+        self.memory_mib = workload.memory_mib * 3 // 4
+        self.flags.append("-XX:MaxRAM=%dm" % workload.memory_mib)
+
+    def cpu_s(self):
+        """Without the JIT compilers, which are idle in a server that has run for days."""
+        compiling_s = 0
+        for thread in (self.process() / "task").iterdir():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                if "CompilerThre" in (thread / "comm").read_text():
+                    compiling_s += cpu_seconds(thread)
+        return super().cpu_s() - compiling_s
+
+    def warm_up(self, how):
+        end = time.monotonic() + how.warmup
+        while time.monotonic() < end:
+            super().warm_up(how)
+        # The heap shrinks, so that the garbage of the warm-up does not count.
+        if subprocess.call(["jcmd", str(self.pid(1)), "GC.run"], stdout=subprocess.DEVNULL) != 0:
+            raise servers.Failure("jcmd could not start a garbage collection")
+
+
+def prepare(kinds):
+    """Moves this process into a new network namespace, so that the limit on loopback affects no other program."""
+    os.environ["PATH"] += ":/usr/sbin"
+    if ZooKeeper in kinds and not (zoo_servers.installed and shutil.which("jcmd")):
+        sys.exit("ZooKeeper or jcmd is missing: install Debian's packages zookeeper and default-jdk-headless")
+    if not shutil.which("tc"):
+        sys.exit("tc is missing: install Debian's package iproute2")
+    if LIBC.unshare(CLONE_NEWNET) != 0 or subprocess.call("ip link set lo up mtu 1500".split()) != 0:
+        sys.exit("cannot create a network namespace for the limited link: run as root")
+
+
+@contextlib.contextmanager
+def limited_link(mbit_per_s):
+    subprocess.check_call(f"tc qdisc add dev lo root tbf rate {mbit_per_s}mbit burst 1mb latency 200ms".split())
+    try:
+        yield
+    finally:
+        subprocess.check_call("tc qdisc del dev lo root".split())
+
+
+def play(server, how):
+    """The report of zkload."""
+    command = [servers.PROGRAMS / "zkload", *server.words, "--scale", how.scale, "--rounds", how.rounds, "--seconds", how.timeout,
+               "--pids", server.pid(1), server.connect]
+    end = time.monotonic() + how.timeout
+    with subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
+        try:
+            while load.poll() is None:
+                server.sample_memory()
+                if time.monotonic() > end:
+                    raise servers.Failure("not finished after %g s; raise --timeout" % how.timeout)
+        finally:
+            load.kill()
+        if load.returncode != 0:
+            raise servers.Failure(load.stderr.read().strip())
+        return json.load(load.stdout)
+
+
+def measure(kind, workload, how):
+    with contextlib.closing(kind(workload)) as server:
+        server.up()
+        server.warm_up(how)
+        server.settle()
+        server.peak_mib = 0
+        disk_mb, cpu_s = server.disk_mb(), server.cpu_s()
+        with limited_link(workload.mbit_per_s):
+            report = play(server, how)
+        server.settle()
+        return {"time": report["seconds"], "CPU": server.cpu_s() - cpu_s, "memory": server.peak_mib,
+                "disk": None if disk_mb is None else server.disk_mb() - disk_mb, "connections": report["drops"],
+                "link": round(100 * report["rounds_mbit_s"] / (PAYLOAD_SHARE * workload.mbit_per_s)),
+                "generator": report["client_cpu_s"], "others": load_points.run_of(report)["others"]}
