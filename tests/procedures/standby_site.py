@@ -54,8 +54,8 @@ class StandbySite(Scenario):
     def place(self, node):
         return f"--zoo-cfg={self.sites.path(node, 'zoo.cfg')}"
 
-    def follow_manual(self, heading, node, options=""):
-        ours = {"--config-file=/etc/troupe/node.conf": f"{self.place(node)} --auth={zoo_servers.SUPERUSER} {options}"}
+    def follow_manual(self, heading, node, options):
+        ours = {"--config-file=/etc/troupe/node.conf": f"{self.place(node)} {options}"}
         runbook = Runbook("standby.md", heading, self.sites.directory, ours)
         runbook.run(runbook.block("sh"))
 
@@ -107,7 +107,7 @@ class StandbySite(Scenario):
         self.assertIn("/first/0", harness.run("tree", f"--data={sites.data(1)}/troupe/damaged")[1])
 
         writer.wait_for_more()
-        self.follow_manual("Fail back", standby)
+        self.follow_manual("Fail back", standby, "--auth=" + zoo_servers.SUPERUSER)
         sites.wait_for(lambda: all(sites.mode(node) == "observer" for node in second), "the second site observes")
         writer.wait_for_more()
         written = writer.finish()
