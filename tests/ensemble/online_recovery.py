@@ -73,7 +73,7 @@ class Survivors(RecoveryTest):
             e.wait_for_metric(1, "synced_followers", equal=spare - 1)
             self.create(spare, f"/through-{spare}")
         wait_for_status(self.file(1), lambda now: all(one["severity"] == "info" for one in now["findings"]), "no warning")
-        e.member("demote", "3")
+        self.reconfig(1, joining=f"server.3={e.peer_address(3)}:{e.peer_port(3) + 200}:observer")
         self.create(3, "/after-demotion")
         self.assertIn("observer", e.member("list"))
         self.check_one_tree((1, 2, 3), "/kept", "/through-2", "/through-3")
