@@ -6,6 +6,11 @@
 
 #include <array>
 #include <charconv>
+#include <cstdlib>
+#include <fstream>
+#include <string_view>
+
+#include "base/unique_fd.hpp"
 
 // Every sanitizer's runtime defines this function.
 extern "C" __attribute__((weak)) void
@@ -23,10 +28,18 @@ void release_free_memory() {
     ::malloc_trim(0);
 }
 
-std::uint64_t resident_memory_bytes() {
-  if (&__sanitizer_print_stack_trace != nullptr) return 0;
-  // It stays open, so that the answer does not depend on a free descriptor.
-  static const int statm = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+namespace {
+
+std::uint64_t anonymous_bytes_of_mappings(const std::string& process) {
+  constexpr std::string_view label = "Anonymous:";
+  std::ifstream mappings(process + "/smaps");
+  std::uint64_t kib = 0;
+  for (std::string line; std::getline(mappings, line);)
+    if (line.starts_with(label)) kib += std::strtoull(line.c_str() + label.size(), nullptr, 10);
+  return kib * 1024;
+}
+
+std::uint64_t anonymous_bytes(int statm, const std::string& process) {
   std::array<char, 128> text{};
   const auto size = ::pread(statm, text.data(), text.size() - 1, 0);
   if (size <= 0) return 0;
@@ -37,7 +50,23 @@ std::uint64_t resident_memory_bytes() {
     if (error != std::errc{} || *end != ' ') return 0;
     next = end + 1;
   }
+  // Every process maps files, but gVisor always reports 0 here.
+  if (const auto bytes = pages[2] == 0 ? anonymous_bytes_of_mappings(process) : 0) return bytes;
   return pages[1] > pages[2] ? (pages[1] - pages[2]) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)) : 0;
+}
+
+}  // namespace
+
+std::uint64_t resident_memory_bytes() {
+  if (&__sanitizer_print_stack_trace != nullptr) return 0;
+  // It stays open, so that the answer does not depend on a free descriptor.
+  static const int statm = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  return anonymous_bytes(statm, "/proc/self");
+}
+
+std::uint64_t resident_memory_bytes_of(const std::string& process) {
+  const unique_fd statm(::open((process + "/statm").c_str(), O_RDONLY | O_CLOEXEC));
+  return anonymous_bytes(statm.get(), process);
 }
 
 }  // namespace troupe

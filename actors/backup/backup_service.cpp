@@ -16,6 +16,7 @@
 #include "actors/backup/backup_repository.hpp"
 #include "actors/backup/pipe_frames.hpp"
 #include "base/clock.hpp"
+#include "base/resident_memory.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/pacing.hpp"
 #include "persistence/backup/worker/worker.hpp"
@@ -73,11 +74,7 @@ class memory_guard {
  private:
   /// Mapped files do not count, because the kernel can drop their pages.
   static std::uint64_t anonymous_bytes(pid_t process) {
-    std::uint64_t size = 0;
-    std::uint64_t resident = 0;
-    std::uint64_t of_files = 0;
-    std::ifstream("/proc/" + std::to_string(process) + "/statm") >> size >> resident >> of_files;
-    return (resident - of_files) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    return resident_memory_bytes_of("/proc/" + std::to_string(process));
   }
 
   std::string shortage(std::uint64_t needed) const {

@@ -1,7 +1,6 @@
 #include "persistence/lmdb/lmdb_env.hpp"
 
 #include <fcntl.h>
-#include <malloc.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -13,6 +12,7 @@
 #include <fstream>
 #include <memory>
 
+#include "base/resident_memory.hpp"
 #include "persistence/lmdb/free_pages.hpp"
 #include "persistence/lmdb/lmdb_replacement.hpp"
 #include "persistence/lmdb/lmdb_trial.hpp"
@@ -141,7 +141,7 @@ void lmdb_env::wait_for_readers() {
 void lmdb_env::reopen() {
   wait_for_readers();
   close();
-  ::malloc_trim(0);
+  release_free_memory();
   open();
 }
 

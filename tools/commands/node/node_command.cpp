@@ -110,9 +110,14 @@ void fit_memory(node_config& config) {
   spdlog::info(fmt::format("memory: {} MiB, {}", limit.bytes >> 20, limit.reason));
 }
 
-void fit_threads(node_config& config) {
-  if (config.io_threads != 0) return;
+void fit_threads(node_config& config, node_actor_config& of_caf) {
   const auto processors = count_processors(processors_of_affinity());
+  // CAF would start a worker for each CPU of the host. Only custom actors can use them: the node's busy actors have other threads.
+  constexpr std::size_t min_workers = 4;
+  const auto workers = config.actors.empty() ? min_workers : std::max(min_workers, processors);
+  if (caf::get_or(of_caf, "scheduler.max-threads", std::int64_t{0}) == 0)
+    of_caf.set("scheduler.max-threads", static_cast<std::int64_t>(workers));
+  if (config.io_threads != 0) return;
   config.io_threads = io_threads_for(processors);
   spdlog::info(fmt::format("io-threads: {}, for {} CPUs", config.io_threads, processors));
 }
@@ -191,7 +196,7 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   explain_crashes(config.data_dir);
   fit_connections(config);
   fit_memory(config);
-  fit_threads(config);
+  fit_threads(config, caf);
   int code = 2;
   try {
     code = run_node(config, caf, source, start_again);
