@@ -71,7 +71,7 @@ using mirror_inbox = io::inbox<msg::forwards, msg::durable, msg::log_read_done, 
 using supervisor_inbox =
     io::inbox<msg::fatal, msg::members, msg::shut_down, msg::actors_stopped, msg::handed_over, msg::role>;
 using status_inbox = io::inbox<msg::replication_state, msg::peer_frames, msg::listed_members>;
-using backup_inbox = io::inbox<msg::progress, msg::peer_frames, msg::tick>;
+using backup_inbox = io::inbox<msg::progress, msg::peer_frames>;
 using port_mover_inbox = io::inbox<msg::members, msg::role, msg::tick>;
 using kerberos_inbox = io::inbox<commit::kerberos_step>;
 using feed_inbox = io::inbox<msg::committed, msg::past_records>;

@@ -50,8 +50,7 @@ backup_actor::backup_actor(caf::actor_config& cfg, node_config config, const env
       coordinator_(make_coordinator(config_, env)) {}
 
 caf::behavior backup_actor::make_behavior() {
-  return inbox::receive([this](boxed<msg::tick>&) { to_.broadcast.send(msg::progress_wanted{}); },
-                        [this](boxed<msg::progress>& now) { on_progress(*now); },
+  return inbox::receive([this](boxed<msg::progress>& now) { on_progress(*now); },
                         [this](boxed<msg::peer_frames>& frames) {
                           for (const auto& frame : frames->list) on_heartbeat(frame);
                         });
@@ -82,7 +81,7 @@ void backup_actor::on_progress(const msg::progress& now) {
   supervise_process();
   msg::backed_up hold;
   if (const auto after = coordinator_.log_needed_after(); after != 0 && has_room_to_retain_log()) hold.last = after;
-  to_.log_writer.send(hold);
+  if (std::exchange(sent_hold_, hold.last) != hold.last) to_.log_writer.send(hold);
   stats_.set(coordinator_.current_status(env_.monotonic_ms()));
 }
 

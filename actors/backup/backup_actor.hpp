@@ -19,7 +19,6 @@ namespace troupe::actors {
 
 struct backup_recipients {
   supervisor_inbox supervisor;
-  broadcast_inbox broadcast;
   links_inbox links;
   log_writer_inbox log_writer;
 };
@@ -46,6 +45,7 @@ class backup_actor : public isolated_actor<backup_inbox, backup_recipients> {
   std::optional<backup_process> process_;
   backup::assignment process_job_;  ///< for which the process was last started
   std::optional<backup::key_ids> keys_;
+  std::optional<zxid_t> sent_hold_;  ///< to the log writer
   io::rate_limit key_reads_;
   std::int64_t start_again_ms_ = 0;
   io::rate_limit malformed_heartbeat_warnings_{60'000};

@@ -107,8 +107,14 @@ void io_thread::stop() noexcept {
 }
 
 void io_thread::subscribe_tick(caf::actor who, std::int64_t period_ms) {
+  subscribe_tick(std::move(who), period_ms, nullptr);
+}
+
+void io_thread::subscribe_tick(caf::actor who, std::int64_t period_ms, std::function<void()> what) {
   if (period_ms <= 0) throw std::logic_error("tick period " + std::to_string(period_ms) + " ms");
-  post([this, who = std::move(who), period_ms] { subscribers_.push_back({who, period_ms, now_ms() + period_ms}); });
+  post([this, who = std::move(who), period_ms, what = std::move(what)] {
+    subscribers_.push_back({who, period_ms, now_ms() + period_ms, what});
+  });
 }
 
 void io_thread::unsubscribe_tick(const caf::actor_addr& who) {
@@ -174,9 +180,15 @@ bool io_thread::take_foreign() {
   return true;
 }
 
+/// All ticks count from one origin, so that they share their wake-ups.
+std::int64_t io_thread::next_tick_after(std::int64_t time_ms, std::int64_t period_ms) const {
+  return time_ms + period_ms - (time_ms - origin_ms_) % period_ms;
+}
+
 int io_thread::wait_ms() const {
   auto due = INT64_MAX;
-  for (auto& s : subscribers_) due = std::min(due, s.due_ms);
+  for (auto& s : subscribers_)
+    if (s.period_ms >= min_waking_period_ms_) due = std::min(due, s.due_ms);
   if (due == INT64_MAX) return -1;
   auto now = clock_us() / 1000;
   return due <= now ? 0 : static_cast<int>(std::min<std::int64_t>(due - now, 60'000));
@@ -216,10 +228,12 @@ void io_thread::send_ticks() {
   auto now = now_ms();
   for (auto& s : subscribers_) {
     if (s.due_ms > now) continue;
-    s.due_ms += s.period_ms;
     // After a standstill sockets are read for a whole period before the next tick judges who has been silent.
-    if (s.due_ms <= now) s.due_ms = now + s.period_ms;
-    s.who->enqueue(caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, box(msg::tick{now})), this);
+    s.due_ms = now - s.due_ms >= s.period_ms ? now + s.period_ms : next_tick_after(now, s.period_ms);
+    if (s.call)
+      s.call();
+    else
+      s.who->enqueue(caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, box(msg::tick{now})), this);
   }
 }
 

@@ -66,6 +66,8 @@ class io_thread final : public caf::execution_unit {
   /// Sends msg::tick to `who` each `period_ms`, from any thread. Keeps `who` alive until unsubscribed or
   /// stopped. Ticks that a busy loop misses are not made up for.
   void subscribe_tick(caf::actor who, std::int64_t period_ms);
+  /// Calls `what` on the loop's thread in place of the message.
+  void subscribe_tick(caf::actor who, std::int64_t period_ms, std::function<void()> what);
   void unsubscribe_tick(const caf::actor_addr& who);
 
   /// Called on the loop's thread after each turn, with how long the turn took without its wait, and its work (base/work.hpp).
@@ -82,6 +84,8 @@ class io_thread final : public caf::execution_unit {
   /// Runs `what` in the next turn, behind what the sockets have brought by then. An actor that goes on with long work by a
   /// message to itself would be run again and again before they are looked at.
   void defer(std::function<void()> what);
+  /// Ticks with a shorter period than this do not wake the loop. They are sent when something else has woken it.
+  void set_min_waking_period(std::int64_t period_ms) { min_waking_period_ms_ = period_ms; }
   void add_hook(turn_hook*);
   void add_first_hook(turn_hook*);  ///< it is called before all others; not from within a hook
   void remove_hook(turn_hook*);
@@ -99,9 +103,11 @@ class io_thread final : public caf::execution_unit {
   struct subscriber {
     caf::actor who;
     std::int64_t period_ms, due_ms;
+    std::function<void()> call;
   };
 
   void control(int op, int fd, std::uint32_t events);
+  std::int64_t next_tick_after(std::int64_t time_ms, std::int64_t period_ms) const;
   int wait_ms() const;
   bool take_foreign();
   bool wait_for_events(bool may_sleep);
@@ -119,6 +125,8 @@ class io_thread final : public caf::execution_unit {
   std::vector<std::function<void()>> deferred_;
   turn_observer turn_observer_;
   std::int64_t now_us_;
+  std::int64_t origin_ms_ = now_ms();
+  std::int64_t min_waking_period_ms_ = 0;
 
   std::mutex mutex_;  ///< guards what follows
   std::vector<caf::resumable*> foreign_;

@@ -26,6 +26,7 @@
 #include "actors/mirror/mirror_actor.hpp"
 #include "actors/node/core_settings.hpp"
 #include "actors/node/core_wiring.hpp"
+#include "actors/node/idle_ticks.hpp"
 #include "actors/node/kerberos_actor.hpp"
 #include "actors/node/listening.hpp"
 #include "actors/node/node_data.hpp"
@@ -147,6 +148,7 @@ class node_process {
     connect_actors();
 
     service_manager manager(loop_, stats_);
+    idle_ticks idle(loop_, config_, stats_, session_tick_ms);
     reloader reload(source_);
     add_reload_hooks(reload, tls);
     const auto shut_down = [&](const char* name) {
@@ -280,7 +282,7 @@ class node_process {
                                       all.checkpointer, all.links, all.role_listeners()});
     feed_actor::connect(all.feed, {all.supervisor, all.commit, all.log_writer});
     node_actors::connect(all.node_actors, {all.supervisor, all.commit});
-    backup_actor::connect(all.backup, {all.supervisor, all.broadcast, all.links, all.log_writer});
+    backup_actor::connect(all.backup, {all.supervisor, all.links, all.log_writer});
     port_mover::connect(all.port_mover, {all.supervisor, all.links, all.gateways.front()});
 
     std::vector<caf::actor> supervised;
@@ -319,7 +321,10 @@ class node_process {
     tick(zab_tick_ms, {all_.election, all_.broadcast});
     tick(session_tick_ms, {all_.commit, all_.notifier, all_.resources});
     tick(disk_tick_ms, {all_.log_writer, all_.checkpointer});
-    tick(backup_tick_ms, {all_.backup});
+    // The answer is the backup actor's tick, so its thread wakes up only once.
+    if (all_.backup)
+      loop_.subscribe_tick(all_.backup.actor(), backup_tick_ms,
+                           [to = all_.broadcast] { to.send(msg::progress_wanted{}); });
     tick(port_tick_ms, {all_.port_mover});
     for (const auto* port : {&all_.gateways, &all_.actor_gateways})
       if (!port->empty()) gateway::start_gateways(*port, {all_.commit, all_.notifier, all_.resources});
