@@ -108,7 +108,10 @@ commit_processor::commit_processor(settings config, std::unique_ptr<tree::databa
 
 commit_processor::~commit_processor() = default;
 
-void commit_processor::begin_step(std::uint64_t work) { impl_->preparer.budget.begin_step(work); }
+void commit_processor::begin_step(std::uint64_t work, std::int64_t monotonic_us) {
+  impl_->clock.set_step_us(monotonic_us);
+  impl_->preparer.budget.begin_step(work);
+}
 
 bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.is_spent(); }
 

@@ -80,7 +80,7 @@ struct settings {
   std::vector<zab::member> listed_members{};  ///< of the configuration file, for members::with_listed_ports
   bool clickhouse_keeper = false;             ///< the znodes below /keeper announce ClickHouse's extensions
   tenant_limits limits{};                     ///< of the configuration
-  std::size_t write_window_bytes = std::size_t{256} << 10;  ///< the narrow window of pipeline/write_scheduler.hpp
+  std::size_t write_window_bytes = std::size_t{256} << 10;  ///< the least window of pipeline/write_scheduler.hpp
   std::size_t max_queued_write_bytes = std::size_t{1} << 30;
   bool takes_mirror_orders = false;  ///< somebody answers effects.mirror_orders
   bool linearizable_reads = false;   ///< for all connections (pipeline/read_barrier.hpp)
@@ -128,7 +128,7 @@ class commit_processor {
 
   /// The calls from here to the next `begin_step` do about so much work (base/work.hpp), and leave the rest for `resume`.
   /// Before the first call, nothing is left.
-  void begin_step(std::uint64_t work);
+  void begin_step(std::uint64_t work, std::int64_t monotonic_us = 0);
   bool is_budget_spent() const;
   /// Whether `resume` may have something to do in a new step.
   bool wants_turn() const;

@@ -1,5 +1,5 @@
 #pragma once
-/// The commit processor's time, derived from the wall-clock times that events bring along.
+/// The commit processor's time, derived from the times that events bring along.
 
 #include <algorithm>
 #include <cstdint>
@@ -12,6 +12,7 @@ class node_clock {
   explicit node_clock(std::int64_t boot_ms) : wall_ms_(boot_ms), last_tick_ms_(boot_ms) {}
 
   void set_wall_ms(std::int64_t wall_ms) { wall_ms_ = wall_ms; }
+  void set_step_us(std::int64_t monotonic_us) { step_us_ = monotonic_us; }
   void on_tick(std::int64_t wall_ms) {
     wall_ms_ = wall_ms;
     const auto passed_ms = wall_ms - std::exchange(last_tick_ms_, wall_ms);
@@ -21,6 +22,8 @@ class node_clock {
 
   /// Of the last event that had a time. Transactions get it as their ctime and mtime.
   std::int64_t wall_ms() const { return wall_ms_; }
+  /// Monotonic: when the current step began.
+  std::int64_t step_us() const { return step_us_; }
   /// Monotonic. Advances only with ticks.
   std::int64_t uptime_ms() const { return uptime_ms_; }
   /// The uptime at which the node last resumed after a pause; -1 if it never paused.
@@ -34,6 +37,7 @@ class node_clock {
 
   std::int64_t wall_ms_;
   std::int64_t last_tick_ms_;
+  std::int64_t step_us_ = 0;
   std::int64_t uptime_ms_ = 0;
   std::int64_t resumed_ms_ = -1;
 };

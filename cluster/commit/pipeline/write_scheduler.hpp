@@ -3,8 +3,8 @@
 /// wait here, and leave by start-time fair queueing on their size. The writes of one session keep their order.
 ///
 /// A write waits for at most one window of other sessions' transactions, so a small window gives low latency and a large
-/// one high throughput. The window is narrow while an interactive session writes beside a flood, and wide otherwise. An
-/// interactive session makes small writes, one at a time.
+/// one high throughput. While an interactive session writes beside a flood, the window limits the delay that the flood adds
+/// (delay_window.hpp). Otherwise it is wide. An interactive session makes small writes, one at a time.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,21 +16,10 @@
 #include <unordered_map>
 #include <vector>
 
+#include "cluster/commit/pipeline/delay_window.hpp"
 #include "cluster/commit/preparation.hpp"
 
 namespace troupe::commit {
-
-/// The leader's pending transactions.
-struct pipeline_load {
-  /// Stands for the work that a transaction takes whatever its size.
-  static constexpr std::size_t overhead_bytes = 128;
-
-  std::size_t bytes = 0;
-  std::uint64_t transactions = 0;
-  std::uint64_t applied = 0;  ///< how many were applied before them
-
-  std::size_t cost() const { return bytes + transactions * overhead_bytes; }
-};
 
 class write_scheduler {
  public:
@@ -44,13 +33,11 @@ class write_scheduler {
 
   /// `max_queued_bytes`: beyond it, new sessions wait behind the longest queue. The gateways limit what each connection
   /// has outstanding, but a client could leave its writes here and come back with a new session.
-  write_scheduler(std::size_t narrow_window_bytes, std::size_t max_queued_bytes)
-      : narrow_window_(narrow_window_bytes),
-        max_queued_bytes_(max_queued_bytes),
-        window_(narrow_window_bytes * wide_window_factor) {}
+  write_scheduler(std::size_t min_window_bytes, std::size_t max_queued_bytes)
+      : min_window_(min_window_bytes), max_queued_bytes_(max_queued_bytes) {}
 
   /// While this holds, a write may be prepared without any further call.
-  bool is_quiet(const pipeline_load& load) const { return !tracks_sessions_ && load.cost() < narrow_window_; }
+  bool is_quiet(const pipeline_load& load) const { return !tracks_sessions_ && load.cost() < min_window_; }
 
   void push(queued_write, const pipeline_load&);
   /// Like `push` and `pop`, but without a copy, for a write that need not wait. False: call `push`.
@@ -59,6 +46,7 @@ class write_scheduler {
   std::optional<queued_write> pop(const pipeline_load&);
   /// Must follow each successful `try_pass` and `pop`, with the loads before and after the write was prepared.
   void on_prepared(const pipeline_load& before, const pipeline_load& after);
+  void on_applied(const pipeline_load& load) { delay_.on_applied(load); }
 
   void on_tick(std::int64_t uptime_ms, const pipeline_load&);
   void clear();
@@ -74,6 +62,7 @@ class write_scheduler {
     std::size_t last_write_bytes = 0;    ///< 0: it has not written since the last tick
     bool is_bulk = false;                ///< since the last tick, it has pipelined writes or made a large one
     bool was_bulk = false;               ///< in the tick before
+    bool has_waited = false;             ///< for one write before it sent the next
 
     bool is_idle(const pipeline_load& load) const { return queue.empty() && last_transaction <= load.applied; }
   };
@@ -84,13 +73,17 @@ class write_scheduler {
   };
   using turn = std::tuple<std::uint64_t, std::uint64_t, flow*>;  ///< virtual start, serial number, flow
 
+  bool may_probe(std::string_view body) const;
+  bool admits(std::string_view body, const pipeline_load&) const;
   flow& record_arrival(const request_view&, const pipeline_load&);
   flow* host_for(const request_view&, const flow& own);
   void schedule(flow&);
 
-  const std::size_t narrow_window_;
+  const std::size_t min_window_;
   const std::size_t max_queued_bytes_;
-  std::size_t window_;
+  delay_window delay_;
+  bool is_narrow_ = false;
+  std::size_t interactive_bytes_ = 0;
   std::int64_t narrow_until_ms_ = 0;
 
   bool tracks_sessions_ = false;
@@ -103,6 +96,7 @@ class write_scheduler {
   flow* longest_ = nullptr;
   flow* in_service_ = nullptr;
   std::size_t in_service_bytes_ = 0;
+  bool in_service_may_probe_ = false;
   std::uint64_t virtual_time_ = 0;
   std::uint64_t serial_ = 0;
   std::size_t size_ = 0;

@@ -64,6 +64,7 @@ void write_submitter::prepare_now(const request_view& request, effects& fx) {
 }
 
 void write_submitter::drain_backlog(effects& fx) {
+  backlog_.on_applied(load());
   while (!backlog_.empty() && preparation_.has_room()) {
     const auto before = load();
     const auto next = backlog_.pop(before);

@@ -48,7 +48,7 @@ class write_submitter {
   void prepare_now(const request_view&, effects&);
   pipeline_load load() const {
     const auto& pending = preparation_.pending();
-    return {pending.pending_bytes(), pending.pending(), pending.applied_count()};
+    return {pending.pending_bytes(), pending.pending(), pending.applied_count(), clock_.step_us()};
   }
 
   const settings& settings_;

@@ -90,6 +90,18 @@ TEST_CASE("the window stays wide while all sessions pipeline their writes") {
   CHECK(f.e.in_flight() > wide_writes / 2);
 }
 
+TEST_CASE("the first write of a session that joins a flood does not narrow the window") {
+  write_flood f;
+  f.flood(200);
+  f.tick();
+  for (int i = 0; i < 2; ++i) {
+    f.polite.send(op::set_data, set_body("/a", "x"));
+    f.tick();
+  }
+  f.e.commit(wide_writes);
+  CHECK(f.e.in_flight() > wide_writes / 2);
+}
+
 TEST_CASE("sessions get equal bytes, not equal numbers of writes") {
   commit::write_scheduler scheduler(test_window, SIZE_MAX);
   constexpr auto overhead = commit::pipeline_load::overhead_bytes;
