@@ -19,6 +19,7 @@
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/roll_call.hpp"
 #include "persistence/checkpoint/checkpoint_schedule.hpp"
+#include "persistence/checkpoint/dense_checkpoint.hpp"
 #include "persistence/checkpoint/part_limit.hpp"
 
 namespace troupe::actors {
@@ -36,6 +37,7 @@ struct commit_settings {
   std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded
   persistence::part_limit checkpoint_parts{};
   std::uint64_t min_free_bytes = 0;
+  std::size_t page_bytes = 4096;  ///< of the checkpoint
 };
 
 struct commit_recipients {
@@ -73,7 +75,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
     admin::ephemerals_collector collector;
   };
 
-  void begin_step() { processor_.begin_step(settings_.step_work); }
+  void begin_step() { processor_.begin_step(settings_.step_work, env_.monotonic_us()); }
   /// Calls `handle` now, or after the change of role that waits.
   template <class F>
   void unless_role_changes(std::size_t bytes, F handle);
@@ -138,6 +140,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   io::rate_limit level_warnings_{10'000};
   persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
   persistence::checkpoint_schedule checkpoints_;
+  persistence::dense_checkpoint dense_{settings_.checkpoints.entries, settings_.page_bytes};
   std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts
   io::rate_limit client_warnings_;
   memory_reporter tree_memory_{&health::memory_use::tree};

@@ -45,15 +45,18 @@ zab::zab_settings zab_settings_of(const node_config& c, zab::instance_id instanc
 constexpr std::size_t max_delta_entries = 20'000;
 /// A disk takes so much in some milliseconds.
 constexpr std::uint64_t max_growth_bytes = std::uint64_t{2} << 20;
+/// A checkpoint of few znodes is cheap and shortens a restart, so it does not wait for a large `snapshot-distance`.
+constexpr std::uint64_t usual_distance = 100'000;
 
-persistence::checkpoint_limits limits_of(const node_config& c) {
+persistence::checkpoint_limits limits_of(const node_config& c, std::size_t page_bytes) {
   // Each changed entry can make LMDB copy a page.
-  constexpr std::size_t page_bytes = 4096;
   const auto transient_bytes = max_transient_bytes(c.memory_bytes);
-  return {.transactions = c.snapshot_distance,
+  return {.transactions = std::min(c.snapshot_distance, std::max(usual_distance, c.snapshot_distance / 5)),
           .bytes = std::min<std::uint64_t>(c.snapshot_distance_bytes, transient_bytes),
           .entries = std::min(max_delta_entries, transient_bytes / page_bytes),
-          .growth = max_growth_bytes};
+          .growth = max_growth_bytes,
+          .max_transactions = c.snapshot_distance,
+          .max_bytes = c.snapshot_distance_bytes};
 }
 
 /// The least is the cost of a checkpoint that begins in time. It depends on the chunks so that the simulator's small trees have parts too.
@@ -165,12 +168,12 @@ log_writer_settings log_writer_settings_of(const node_config& c, zab::instance_i
 }
 
 commit_settings commit_settings_of(const node_config& c, const zab::log_state& log,
-                                   std::shared_ptr<const extension::request_types> types) {
+                                   std::shared_ptr<const extension::request_types> types, std::size_t page_bytes) {
   if (!types) types = extension::shipped_types();
   return {.processor = processor_settings_of(c, log.committed),
           .types = std::move(types),
           .releases = roll_call_of(c),
-          .checkpoints = limits_of(c),
+          .checkpoints = limits_of(c, page_bytes),
           .clients = c.clients(),
           .has_peer_port = c.peer_address.has_value(),
           .marked_new = log.is_new && log.current_epoch == 0,
@@ -178,7 +181,8 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
           .chunk_bytes = c.chunk_bytes,
           .max_transient_bytes = 4 * c.chunk_bytes,  // so that the small trees of the simulator are released too
           .checkpoint_parts = part_limit_of(c),
-          .min_free_bytes = c.min_free_bytes};
+          .min_free_bytes = c.min_free_bytes,
+          .page_bytes = page_bytes};
 }
 
 commit::settings accounts_of(const node_config& c) {

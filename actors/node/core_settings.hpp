@@ -14,7 +14,8 @@ broadcast_settings broadcast_settings_of(const node_config&, zab::instance_id, b
 log_writer_settings log_writer_settings_of(const node_config&, zab::instance_id);
 /// Without `types`, the request types that ship with Troupe run in place.
 commit_settings commit_settings_of(const node_config&, const zab::log_state&,
-                                   std::shared_ptr<const extension::request_types> types = {});
+                                   std::shared_ptr<const extension::request_types> types = {},
+                                   std::size_t page_bytes = 4096);
 /// Only the users and superusers. Throws if their file is not valid.
 commit::settings accounts_of(const node_config&);
 

@@ -31,6 +31,7 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
                         const core_options& how, const environment& env, node_stats& stats) {
   const auto log = persistence::state_of(storage);
   const auto applied = storage.database->zxid();
+  const auto page_bytes = storage.state->page_bytes();
   const event_log events(stats.events);
   node_inboxes all;
   const auto of_writer = log_writer_settings_of(config, storage.instance);
@@ -47,7 +48,7 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   const notifier_settings of_notifier{
       .step_work = config.step_work, .chunk_bytes = config.chunk_bytes, .subscriptions = how.subscriptions};
   all.notifier = spawn<watch_notifier_actor>(system, how.host, of_notifier, env, stats, events);
-  all.commit = spawn<commit_actor>(system, how.host, commit_settings_of(config, log, how.types), env, stats,
+  all.commit = spawn<commit_actor>(system, how.host, commit_settings_of(config, log, how.types, page_bytes), env, stats,
                                    std::move(storage.database));
   all.tracker = spawn<session_tracker_actor>(system, how.host, config.tick_ms, env, stats, events);
   all.broadcast =

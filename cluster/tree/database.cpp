@@ -198,6 +198,15 @@ std::string database::path_of(const znode& z) const {
 }
 const znode* database::parent_of(const znode& z) const { return z.parent ? z.parent->self : nullptr; }
 
+/// The last slots tend to hold the newest children, which are neighbours in memory and in the checkpoint.
+std::vector<std::string> database::any_children(const znode& z, std::size_t most) const {
+  std::vector<std::string> names;
+  for (auto slot = z.child_count(); slot > 0 && names.size() < most; --slot)
+    names.emplace_back(z.kids()->slots[slot - 1]->name());
+  count_work(names.size());
+  return names;
+}
+
 void database::for_each_child(const znode& z, const std::function<void(std::string_view name)>& f) const {
   constexpr std::uint32_t ahead = 16;  // children lie anywhere in memory
   const auto count = z.child_count();

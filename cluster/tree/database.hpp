@@ -98,6 +98,7 @@ class database {
   acl_ref acl_of(const znode&) const;           ///< of /zookeeper/config always world:anyone READ
   std::int32_t creates_of(const znode&) const;  ///< the next sequence number under it
   std::size_t child_count(const znode&) const;
+  std::vector<std::string> any_children(const znode&, std::size_t most) const;  ///< names, in no order
   void for_each_child(const znode&, const std::function<void(std::string_view name)>&) const;
   std::string path_of(const znode&) const;
   const znode* parent_of(const znode&) const;      ///< null for the root
@@ -160,7 +161,7 @@ class database {
   state_changes take_changes();
   /// Only the oldest changes whose checkpoint_cost() reaches `max_bytes`. If others remain, the delta is partial, and later ones may
   /// erase keys that no delta had.
-  state_changes take_changes(std::size_t max_bytes);
+  state_changes take_changes(std::size_t max_bytes, std::size_t page_bytes = 4096);
   std::size_t delta_size() const;  ///< how many entries take_delta would yield now
   /// Restores entries of a checkpoint into a fresh database: nodes by ascending key, the other tables before, after or
   /// between; then `loaded`, which checks what only the whole can tell. Both throw std::runtime_error with what is

@@ -92,7 +92,7 @@ state_delta database::take_delta() { return take_changes().take_rows(); }
 
 state_changes database::take_changes() { return take_changes(SIZE_MAX); }
 
-state_changes database::take_changes(std::size_t max_bytes) {
+state_changes database::take_changes(std::size_t max_bytes, std::size_t page_bytes) {
   auto& d = *impl_;
   state_changes out(zxid_, d.level);
   if (d.next_serial != d.saved_serial) out.add({table::meta, next_serial_key, flat_meta(d.next_serial)});
@@ -107,13 +107,13 @@ state_changes database::take_changes(std::size_t max_bytes) {
   std::size_t bytes = 0;
   for (; !d.removed.empty() && bytes < max_bytes; d.removed.pop_back()) {
     out.add_removed(d.removed.back());
-    bytes += checkpoint_cost(0, 1);
+    bytes += checkpoint_cost(0, 1, page_bytes);
   }
   for (; !d.dirty.empty() && bytes < max_bytes; d.dirty.pop_front()) {
     auto* const z = d.dirty.front();
     out.add(impl::fields_of(*z), z->name(), z->data());
-    bytes +=
-        checkpoint_cost(sizeof(znode_fields) + z->name().size() + z->data().size(), z->serial < d.saved_serial ? 1 : 0);
+    bytes += checkpoint_cost(sizeof(znode_fields) + z->name().size() + z->data().size(),
+                             z->serial < d.saved_serial ? 1 : 0, page_bytes);
     z->dirty = 0;
     ++d.dirty_taken;
   }

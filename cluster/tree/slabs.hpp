@@ -22,7 +22,8 @@ namespace troupe::tree {
 
 class slabs {
  public:
-  /// From this size on jemalloc uses whole pages, which it can return one by one.
+  /// From this size on jemalloc returns freed memory page by page, if its pages have 4 KiB. With pages of 64 KiB, as on arm64,
+  /// holes between larger values can stay resident, and count as overhead.
   static constexpr std::size_t largest = std::size_t{16} << 10;
 
   /// `for_many`: huge pages from the beginning.

@@ -115,6 +115,12 @@ void state_changes::add(const znode_fields& fields, std::string_view name, std::
   ++nodes_;
 }
 
+void state_changes::append(state_changes later) {
+  others_.zxid = later.zxid();
+  others_.partial = later.partial();
+  appended_.push_back(std::move(later));
+}
+
 state_delta state_changes::take_rows() {
   state_delta out{others_.zxid, {}, others_.partial};
   auto& rows = out.entries;
@@ -138,6 +144,10 @@ state_delta state_changes::take_rows() {
             [](const auto& a, const auto& b) { return a.key < b.key; });
 
   std::move(nodes_at, others_.entries.end(), std::back_inserter(rows));
+  for (auto& later : appended_) {
+    auto more = later.take_rows().entries;
+    std::move(more.begin(), more.end(), std::back_inserter(rows));
+  }
   *this = state_changes(out.zxid, level_);
   return out;
 }

@@ -26,8 +26,9 @@ struct znode_fields {
 
 /// The memory that it takes to write changed znodes: their rows, LMDB's pages of up to twice that size, and a page that LMDB copies
 /// for each row that existed before.
-constexpr std::size_t checkpoint_cost(std::size_t znode_bytes, std::size_t existing_rows) {
-  return 3 * znode_bytes + 4096 * existing_rows;
+constexpr std::size_t checkpoint_cost(std::size_t znode_bytes, std::size_t existing_rows,
+                                      std::size_t page_bytes = 4096) {
+  return 3 * znode_bytes + page_bytes * existing_rows;
 }
 
 class state_changes {
@@ -44,8 +45,10 @@ class state_changes {
   void add_removed(std::uint64_t serial) { removed_.push_back(serial); }
   /// Of another table. Those that come before the znodes are added before the first of them.
   void add(state_entry row);
+  /// Adds what was taken next from the same database. Its rows will follow ours, and may repeat their keys.
+  void append(state_changes later);
 
-  /// All rows, ordered as by `database::take_delta`. Nothing is left.
+  /// All rows, ordered as by `database::take_delta` apart from `append`. Nothing is left.
   state_delta take_rows();
 
  private:
@@ -60,6 +63,7 @@ class state_changes {
   std::vector<std::uint64_t> removed_;
   std::vector<block> blocks_;  ///< fields, sizes, name, data of one znode after another
   std::size_t nodes_ = 0;
+  std::vector<state_changes> appended_;
 };
 
 }  // namespace troupe::tree

@@ -18,6 +18,9 @@ struct checkpoint_limits {
   /// Bytes by which the tree has grown. New data are written once whenever it is, and in small pieces they do not keep the disk
   /// from the log.
   std::uint64_t growth = UINT64_MAX;
+  /// A checkpoint of scattered changes may wait beyond the first three limits, up to these two (dense_checkpoint.hpp).
+  std::uint64_t max_transactions = 0;
+  std::uint64_t max_bytes = 0;
 };
 
 class checkpoint_schedule {
@@ -50,7 +53,8 @@ class checkpoint_schedule {
   }
 
   /// True: one begins now, and is under way until `written`. `entries`: that have changed; `data_bytes`: of all there are.
-  bool begins(std::size_t entries, std::uint64_t data_bytes) {
+  /// `dense_bytes`: what a dense checkpoint would write, or 0. It waits until the transaction log has grown by twice as much.
+  bool begins(std::size_t entries, std::uint64_t data_bytes, std::uint64_t dense_bytes = 0) {
     data_bytes_ = std::min(data_bytes_.value_or(data_bytes), data_bytes);
     most_data_bytes_ = std::max(most_data_bytes_, data_bytes);
     if (under_way_ || (transactions_ == 0 && !unfinished_)) return false;
@@ -62,7 +66,9 @@ class checkpoint_schedule {
     const bool is_oversized = has_large_record_ || (most_data_bytes_ - data_bytes) / 4 >= limits_.growth;
     const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes / divisor_ ||
                         entries >= limits_.entries / divisor_;
-    if (!at_once && !has_grown && !is_oversized && !is_far && !unfinished_) return false;
+    const bool waits =
+        transactions_ < limits_.max_transactions && bytes_ < std::min(2 * dense_bytes, limits_.max_bytes);
+    if (!at_once && !has_grown && !is_oversized && (!is_far || waits) && !unfinished_) return false;
     unfinished_ = false;
     data_bytes_ = data_bytes;
     most_data_bytes_ = data_bytes;

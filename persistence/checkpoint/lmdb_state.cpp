@@ -18,6 +18,7 @@ constexpr std::uint64_t key_checkpoint = 0;
 
 /// A transaction of more than this leaves LMDB with page buffers that are worth getting rid of.
 constexpr std::size_t state_reopen_after = std::size_t{16} << 20;
+constexpr std::size_t state_reopen_after_rows = 40'000;
 
 /// Of each table that has rows.
 std::array<std::optional<std::uint64_t>, table_count> last_keys(table_txn& txn) {
@@ -62,6 +63,7 @@ auto lmdb_state::guarded(F&& f) {
 
 zxid_t lmdb_state::zxid() const { return zxid_; }
 std::size_t lmdb_state::size_bytes() const { return env_->used_bytes(); }
+std::size_t lmdb_state::page_bytes() const { return env_->page_size(); }
 
 state_sum lmdb_state::sum_of(table_txn& txn) {
   state_sum out;
@@ -123,7 +125,7 @@ void lmdb_state::write_to_copy(const tree::state_delta& rows) {
   do {
     tree::state_delta slice{rows.zxid, {}};
     for (std::size_t cost_bytes = 0; next != rows.entries.end() && cost_bytes < max_cost_bytes; ++next) {
-      cost_bytes += tree::checkpoint_cost(next->value.size(), 1);
+      cost_bytes += tree::checkpoint_cost(next->value.size(), 1, page_bytes());
       slice.entries.push_back(*next);
     }
     unfinished_->sum = write_rows(unfinished_->copy->tables(), slice, unfinished_->sum);
@@ -138,7 +140,7 @@ bool lmdb_state::make_room_for(const tree::state_delta& delta, std::size_t free_
     for (const auto& [row, value] : unfinished_->collected) bytes += value.size();
     const auto rows = delta.entries.size() + unfinished_->collected.size();
     // LMDB copies each page of the file at most once.
-    return tree::checkpoint_cost(bytes, 0) + std::min(tree::checkpoint_cost(0, rows), size_bytes()) <=
+    return tree::checkpoint_cost(bytes, 0) + std::min(tree::checkpoint_cost(0, rows, page_bytes()), size_bytes()) <=
            free_memory_bytes;
   });
 }
@@ -191,7 +193,7 @@ state_sum lmdb_state::write_rows(table_store& to, const tree::state_delta& delta
     } catch (const map_full&) {
       to.grow();
     }
-  if (bytes > state_reopen_after) to.reopen();
+  if (bytes > state_reopen_after || delta.entries.size() > state_reopen_after_rows) to.reopen();
   to.drop_resident();
   return sum;
 }

@@ -43,7 +43,7 @@ class lmdb_env : public table_store, public reads_ahead {
   std::unique_ptr<table_replacement> begin_replacement(std::size_t) override;
   std::unique_ptr<staged_tables> stage_copy() override;
   const std::filesystem::path& file() const override { return file_; }
-  std::size_t page_size() const { return page_size_; }
+  std::size_t page_size() const override { return page_size_; }
   std::size_t map_size() const { return map_size_; }
   std::size_t used_bytes() const override;
   std::size_t file_bytes() const override;

@@ -36,6 +36,8 @@ class state_store {
   /// No more pieces come: what an unfinished install holds is released. Nothing happens if there is none.
   virtual void abandon_install() = 0;
   virtual std::size_t size_bytes() const = 0;
+  /// A write of one row copies so much.
+  virtual std::size_t page_bytes() const { return 4096; }
   /// Reads about so many bytes more of the checkpoint, from the beginning again after its end. Returns how many it
   /// read. Throws data_damage.
   virtual std::size_t scrub(std::size_t) { return 0; }

@@ -87,6 +87,8 @@ class staged_tables {
 class table_store {
  public:
   virtual ~table_store() = default;
+  /// LMDB takes the page size of the system that creates the file, up to 32 KiB.
+  virtual std::size_t page_size() const { return 4096; }
   virtual std::unique_ptr<table_txn> begin(table_txn::mode) = 0;
   /// `tables` is the number of the store's tables. The default is one write transaction.
   virtual std::unique_ptr<table_replacement> begin_replacement(std::size_t tables);

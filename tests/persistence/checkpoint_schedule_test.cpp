@@ -35,6 +35,21 @@ TEST_CASE("a checkpoint begins after so many transactions, so many bytes of log,
   CHECK(s.begins(7, much));
 }
 
+TEST_CASE("a dense checkpoint waits for twice its bytes of log, but not beyond the configured distance") {
+  const auto transactions_until_due = [](std::uint64_t max_transactions, std::uint64_t max_bytes) {
+    auto wider = limits;
+    wider.max_transactions = max_transactions;
+    wider.max_bytes = max_bytes;
+    checkpoint_schedule schedule(wider);
+    int count = 0;
+    for (; !schedule.begins(7, much, 20 * applied_bytes); ++count) schedule.applied(applied(1));
+    return count;
+  };
+  CHECK(transactions_until_due(much, much) == 40);
+  CHECK(transactions_until_due(30, much) == 30);
+  CHECK(transactions_until_due(much, 25 * applied_bytes) == 25);
+}
+
 TEST_CASE("a checkpoint begins when the former one is written, and counts what came meanwhile") {
   checkpoint_schedule s(limits);
   s.applied(applied(5));
