@@ -147,10 +147,11 @@ struct ListRequest {
   withData @4 :Bool;
   withStat @5 :Bool;
   asText @6 :Bool;            # data that are UTF-8 come in `text`
+  unordered @7 :Bool;         # any children, for a caller that deletes each page; not with `prefix` or `after`
 }
 
 struct ListReply {
-  items @0 :List(Item);       # sorted by name
+  items @0 :List(Item);       # sorted by name, unless `unordered`
   more @1 :Bool;              # there are names behind the last one
   total @2 :UInt64;           # names that pass the filter, whatever the page
 

@@ -193,9 +193,11 @@ typed_request<no_value> transfer_leadership(std::int32_t node) {
   return {zk::op::hand_over, std::move(body), decode_nothing};
 }
 
-typed_request<children_page> list_page(const std::string& path, const std::string& after) {
+namespace {
+
+typed_request<children_page> page_request(nlohmann::json question) {
   constexpr int page_size = 1'000;
-  const nlohmann::json question = {{"path", path}, {"after", after}, {"limit", page_size}};
+  question["limit"] = page_size;
   auto call = create({"/zookeeper/call/troupe.list", question.dump()});
   const auto decode = [](jute::reader& in) {
     const auto created = in.ustring();
@@ -205,6 +207,16 @@ typed_request<children_page> list_page(const std::string& path, const std::strin
     return page;
   };
   return {call.op, std::move(call.body), decode};
+}
+
+}  // namespace
+
+typed_request<children_page> list_page(const std::string& path, const std::string& after) {
+  return page_request({{"path", path}, {"after", after}});
+}
+
+typed_request<children_page> unordered_page(const std::string& path) {
+  return page_request({{"path", path}, {"unordered", true}});
 }
 
 }  // namespace requests

@@ -100,6 +100,8 @@ typed_request<znode_data> reconfig(const std::string& joining, const std::string
 typed_request<no_value> transfer_leadership(std::int32_t node);
 /// The names that follow `after`, by Troupe's request type troupe.list.
 typed_request<children_page> list_page(const std::string& path, const std::string& after);
+/// Any names, at a cost that does not depend on the number of children. Releases up to 0.4 refuse it.
+typed_request<children_page> unordered_page(const std::string& path);
 
 }  // namespace requests
 

@@ -108,6 +108,14 @@ child_names reading_context::some_children(std::string_view path, const child_ch
   return out;
 }
 
+child_names reading_context::any_children(std::string_view path, std::size_t most) {
+  const auto* parent = find(path);
+  if (!parent) refuse(err::no_node, path);
+  const auto total = db_.child_count(*parent);
+  count_reads(std::min(most, total));
+  return {db_.any_children(*parent, most), total, most < total};
+}
+
 namespace {
 [[noreturn]] void only_reads() {
   throw request_failed(err::not_read_only, "a read-only request type cannot change znodes");

@@ -47,6 +47,7 @@ class reading_context final : public counting_context {
   bool exists(std::string_view path) override;
   std::vector<std::string> children(std::string_view path) override;
   extension::child_names some_children(std::string_view path, const extension::child_choice&) override;
+  extension::child_names any_children(std::string_view path, std::size_t most) override;
   std::string create(std::string_view, std::string_view, extension::create_mode, const zk::acl_list&) override;
   void set_data(std::string_view, std::string_view, std::int32_t) override;
   void remove(std::string_view, std::int32_t) override;

@@ -21,6 +21,9 @@ class chroot_context final : public request_context {
   child_names some_children(std::string_view path, const child_choice& wanted) override {
     return to_.some_children(full(path), wanted);
   }
+  child_names any_children(std::string_view path, std::size_t most) override {
+    return to_.any_children(full(path), most);
+  }
   std::string create(std::string_view path, std::string_view data, create_mode mode, const zk::acl_list& acl) override {
     const bool is_sequential = mode == create_mode::persistent_sequential || mode == create_mode::ephemeral_sequential;
     auto created = to_.create(full(path, is_sequential), data, mode, acl);

@@ -42,6 +42,10 @@ class forwarding_context final : public request_context {
     inspect(path, wanted.prefix, wanted.after);
     return gate_.access([&] { return to_.some_children(path, wanted); });
   }
+  child_names any_children(std::string_view path, std::size_t most) override {
+    inspect(path);
+    return gate_.access([&] { return to_.any_children(path, most); });
+  }
   std::string create(std::string_view path, std::string_view data, create_mode mode, const zk::acl_list& acl) override {
     inspect(path, data);
     for (const auto& entry : acl) inspect(entry.who.scheme, entry.who.name);

@@ -115,6 +115,10 @@ class request_context {
   virtual child_names some_children(std::string_view path, const child_choice& wanted) {
     return choose(children(path), wanted);
   }
+  /// Up to `most` children in no order. In a read-only type this never looks at the other children.
+  virtual child_names any_children(std::string_view path, std::size_t most) {
+    return some_children(path, {{}, {}, most});
+  }
 };
 
 struct description {

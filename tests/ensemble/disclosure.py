@@ -97,7 +97,7 @@ OPCODES = {
 
 # (what it may reveal, requests for a path)
 REQUEST_TYPES = {
-    "troupe.list": (BY_ACL, lambda p: [{"path": p, "withData": True, "withStat": True, "asText": True}]),
+    "troupe.list": (BY_ACL, lambda p: [{"path": p, "withData": True, "withStat": True, "asText": True}, {"path": p, "unordered": True}]),
     "troupe.queue-take": (BY_ACL, lambda p: [{"path": p, "prefix": prefix, "asText": True} for prefix in ("relocked", "MARK")]),
     "troupe.lock": (BY_ACL, lambda p: [{"path": p, "onlyIfFree": True}, {"path": p}]),
     "troupe.counter": (NOTHING, lambda p: [{"path": p}]),

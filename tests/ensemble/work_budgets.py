@@ -4,6 +4,7 @@ import json
 import struct
 
 import harness
+from kazoo.security import make_acl
 from raw_client import (
     CLOSE, CREATE, DELETED, EXISTS, MULTI, PING, PING_XID, SET_DATA, SET_WATCHES, SET_WATCHES_XID, WATCH_EVENT_XID,
     RawClient, create_body, path_and_watch, string, strings)
@@ -134,6 +135,29 @@ class WorkBudgets(harness.EnsembleTest):
         self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], 1000)
         self.assertEqual(self.word("wchc").count("\t/absent/"), 100_000)
         self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], TURN_WORK)
+
+    def test_deleteall_deletes_the_first_pages_before_it_lists_the_others(self):
+        client = self.connect()
+        paths = ["/wide", "/wide/in"] + ["/wide/in/%d" % i for i in range(12_000)] + ["/wide/in/11999/a", "/wide/in/11999/a/b"]
+        self.create(client, paths)
+        owner = self.client()
+        owner.set_acls("/wide/in/0", [make_acl("world", "anyone", admin=True)])
+        command = "cli", "--json", "--server=" + self.ensemble.connect, "deleteall", "/wide"
+        code, output, errors = harness.run(*command)
+        self.assertEqual(code, 1)
+        self.assertIn("/wide/in/0", output + errors)
+        self.assertEqual(owner.exists("/wide/in").numChildren, 10_000)
+        owner.delete("/wide/in/0")
+        self.assertEqual(json.loads(harness.run(*command)[1]), {"deleted": "/wide", "znodes": 10_001})
+        self.assertIsNone(owner.exists("/wide"))
+
+    def test_the_work_of_an_unordered_page_does_not_depend_on_the_number_of_children(self):
+        client = self.connect()
+        self.create(client, ["/paged"] + ["/paged/%d" % i for i in range(6000)])
+        self.word("srst")
+        error, reply = client.request(CREATE, create_body("/zookeeper/call/troupe.list", b'{"path":"/paged","unordered":true,"limit":10}'))
+        self.assertEqual((error, reply.count(b'"name"')), (0, 10))
+        self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], 2000)
 
     def test_a_partial_recursive_delete_takes_small_batches_by_default(self):
         client = self.connect()

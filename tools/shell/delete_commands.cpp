@@ -1,39 +1,45 @@
-/// Deletes subtrees: by transactions of a thousand znodes, the lowest first, so that a parent never misses its children.
+/// The commands that delete subtrees.
 
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
 #include "tools/shell/paths.hpp"
+#include "tools/shell/subtree_deletion.hpp"
 
 namespace troupe::tools::cli {
 
 namespace {
 
-/// Throws the refusal of what stops it.
-void delete_paths(znodes& nodes, const std::vector<std::string>& parents_first, std::size_t at_once) {
-  constexpr std::size_t most_bytes = 512 << 10;  // a request must stay below a megabyte
-  std::vector<std::string> batch;
-  std::size_t bytes = 0;
-  for (auto path = parents_first.rbegin(); path != parents_first.rend(); ++path) {
-    batch.push_back(*path);
-    bytes += path->size() + 17;
-    if (batch.size() < at_once && bytes < most_bytes && std::next(path) != parents_first.rend()) continue;
-    if (const auto refused = nodes.remove_all(batch)) throw *refused;
-    batch.clear();
-    bytes = 0;
+std::size_t count_znodes(znodes& nodes, const std::string& top) {
+  try {
+    return static_cast<std::size_t>(nodes.count_below(top)) + 1;
+  } catch (const refusal& e) {
+    if (e.code != zk::err::unimplemented) throw;
+    return nodes.subtree_paths(top).size();  // ZooKeeper before 3.6
   }
 }
 
 void delete_subtree(shell& in, const std::string& path, std::size_t at_once) {
   check_path(path);
   if (path == "/") throw command_error("the root cannot be deleted", "Delete its children instead; ls / lists them");
-  const auto paths = in.nodes().subtree_paths(path);
+  persistence::progress bar;
+  std::size_t total = 0;
+  subtree_deletion deletion(in.nodes(), at_once, [&](std::size_t deleted) {
+    if (!in.options().show_progress) return;
+    if (!bar) {
+      total = deleted + count_znodes(in.nodes(), path);
+      bar = in.options().show_progress("deleting");
+    }
+    bar(deleted, total);
+  });
   try {
-    delete_paths(in.nodes(), paths, at_once);
-  } catch (const refusal& e) {
-    in.warn("Failed to delete some node(s) in the subtree!");
+    const auto deleted = deletion.run(path);
+    bar = nullptr;
+    in.report({{"deleted", path}, {"znodes", deleted}});
+  } catch (const refusal&) {
+    bar = nullptr;
+    if (deletion.has_sent_deletes()) in.warn("Failed to delete some node(s) in the subtree!");
     throw;
   }
-  in.report({{"deleted", path}, {"znodes", paths.size()}});
 }
 
 }  // namespace
@@ -55,7 +61,7 @@ void rm(shell& in, const arguments& given) {
       continue;
     }
     if (!given.has("f")) {
-      const auto below = in.nodes().subtree_paths(path).size() - 1;
+      const auto below = count_znodes(in.nodes(), path) - 1;
       const auto what = path + (below == 0 ? "" : " and " + std::to_string(below) + " znodes below it");
       if (!in.options().terminal)
         throw command_error("rm -r needs confirmation, but the input is not a terminal: " + what,

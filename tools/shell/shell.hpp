@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/progress.hpp"
 #include "tools/shell/arguments.hpp"
 #include "tools/shell/session.hpp"
 #include "tools/shell/znodes.hpp"
@@ -19,6 +20,8 @@ struct shell_options {
   bool like_zkcli = false;     ///< also says what zkCli says around the answers, and no more than it
   bool stop_at_error = false;  ///< of a script: it ends with the exit code of the first command that fails
   bool terminal = false;       ///< somebody reads, and answers questions
+  /// Shows a progress bar for as long as its result exists. Empty if nobody would see it.
+  std::function<persistence::progress(const std::string& what)> show_progress;
 };
 
 class shell {

@@ -155,6 +155,23 @@ std::vector<std::pair<zk::err, znode>> znodes::get_all(const std::vector<std::st
   return found;
 }
 
+std::vector<std::pair<zk::err, zk::stat>> znodes::stat_all(const std::vector<std::string>& paths) {
+  std::vector<std::pair<zk::err, zk::stat>> found;
+  for (const auto& path : paths)
+    send_request(session_, requests::exists(session_.on_server(path)),
+                 [&](zk::err error, const zk::stat& stat) { found.emplace_back(error, stat); });
+  session_.wait_for_all();
+  return found;
+}
+
+children znodes::list_some(const std::string& path) {
+  try {
+    return {value_or_refusal(session_, path, requests::unordered_page(checked(path))).names, {}};
+  } catch (const refusal&) {
+    return std::move(list_all({path}).front());
+  }
+}
+
 std::pair<zk::acl_list, zk::stat> znodes::acl(const std::string& path) {
   auto found = value_or_refusal(session_, path, requests::get_acl(checked(path)));
   return {std::move(found.acl), found.stat};

@@ -38,6 +38,9 @@ class znodes {
   /// Of many znodes at once; for what is refused, the reason.
   std::vector<children> list_all(const std::vector<std::string>& paths);
   std::vector<std::pair<zk::err, znode>> get_all(const std::vector<std::string>& paths);
+  std::vector<std::pair<zk::err, zk::stat>> stat_all(const std::vector<std::string>& paths);
+  /// One page of children, in no order. All of them if the server has no such pages.
+  children list_some(const std::string& path);
   std::pair<zk::acl_list, zk::stat> acl(const std::string& path);
   /// Visits `top` and all below it, depth first. Only an unreadable `top` is a refusal.
   void visit(const std::string& top, const std::function<void(const walked_znode&)>&,

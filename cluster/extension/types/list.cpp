@@ -23,10 +23,13 @@ class list final : public typed_request_type<wire::ListRequest, wire::ListReply>
 
   void handle(wire::ListRequest::Reader request, wire::ListReply::Builder reply, request_context& tree) override {
     std::string path = request.getPath();
+    const child_choice wanted{.prefix = view(request.getPrefix()),
+                              .after = view(request.getAfter()),
+                              .most = std::min(std::size_t{request.getLimit()}, tree.bounds().reads)};
+    if (request.getUnordered() && !(wanted.prefix.empty() && wanted.after.empty()))
+      throw request_failed(err::bad_arguments, "unordered cannot be combined with prefix or after");
     const auto listed =
-        tree.some_children(path, {.prefix = view(request.getPrefix()),
-                                  .after = view(request.getAfter()),
-                                  .most = std::min(std::size_t{request.getLimit()}, tree.bounds().reads)});
+        request.getUnordered() ? tree.any_children(path, wanted.most) : tree.some_children(path, wanted);
     reply_room room(tree.bounds().reply_bytes);
     std::vector<found> page;
     for (auto& name : listed.names) {

@@ -10,6 +10,7 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/client_login.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
+#include "tools/commands/common/progress_bar.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/interruption.hpp"
 #include "tools/shell/line_editor.hpp"
@@ -146,6 +147,11 @@ int cli_command(const words& given, bool like_zkcli) try {
   const bool read_by_a_person = ::isatty(STDOUT_FILENO) != 0 && ::isatty(STDIN_FILENO) != 0;
   options.shell.terminal = read_by_a_person;
   if (read_by_a_person) catch_interruptions();
+  if (!like_zkcli && ::isatty(STDERR_FILENO) != 0)
+    options.shell.show_progress = [](const std::string& what) -> persistence::progress {
+      const auto line = std::make_shared<progress_line>(what);
+      return [line](std::uint64_t done, std::uint64_t of) { line->tell(done, of); };
+    };
   shell in(options.shell);
   if (like_zkcli) std::cout << "Connecting to " << options.shell.session.servers << std::endl;
   if (like_zkcli && options.command.empty())
