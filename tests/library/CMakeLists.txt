@@ -22,8 +22,9 @@ troupe_python_test(library foreign_locks.py $<TARGET_FILE:lock_driver>)
 
 troupe_doctest(library_recipe_promises test_headers_caf SOURCES recipe_promises.cpp LINK troupe_testing troupe_recipes)
 add_test(NAME library/recipe_promises COMMAND library_recipe_promises)
-set_tests_properties(library/recipe_promises PROPERTIES LABELS library TIMEOUT 300 ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")
-troupe_test_needs(library/recipe_promises troupe)
+set_tests_properties(library/recipe_promises PROPERTIES LABELS library TIMEOUT 300
+  ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;VERSIONS_PLUGIN=$<TARGET_FILE:plugin_versions>")
+troupe_test_needs(library/recipe_promises troupe plugin_versions)
 
 if(NOT TROUPE_SANITIZE)  # g++ cannot link libraries that have clang's sanitizers
   set(archives async recipe_logic client_core sockets tree schema base)

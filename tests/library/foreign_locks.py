@@ -9,8 +9,6 @@ import sys
 import unittest
 import uuid
 
-from kazoo.exceptions import SystemZookeeperError
-
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "ensemble"))
 import harness  # noqa: E402
@@ -100,27 +98,6 @@ class ForeignLocks(harness.EnsembleTest):
         self.check_exclusion(curator, CASES + SEMAPHORE_CASES + [(["latch"], "latch", False)])
         for kind in "mutex", "write", "semaphore", "latch":
             self.check_turns(curator, kind)
-
-
-class FullDisk(harness.EnsembleTest):
-    processes = True
-    size = 1
-    settings = {"min-session-timeout": "60s", "max-session-timeout": "60s"}
-
-    def test_a_lock_is_released_while_the_disk_is_nearly_full(self):
-        host, port = self.ensemble.addresses[0]
-        driver = Driver(self, DRIVER, "%s:%d" % (host, port + 1000))
-        self.client().create("/lock")
-        lock = driver.request("mutex", "/lock", LONG_MS)
-        self.assertTrue(driver.succeeds(lock))
-        self.ensemble.down()
-        self.ensemble.configure(1, {"min-free-space": '"1000TiB"'})
-        self.ensemble.up()
-        zk = self.client()
-        self.assertRaises(SystemZookeeperError, zk.create, "/more")
-        self.assertEqual(len(zk.get_children("/lock")), 2)
-        driver.release(lock)
-        self.assertEqual(zk.get_children("/lock"), [])
 
 
 if __name__ == "__main__":

@@ -3,12 +3,15 @@
 #include <doctest/doctest.h>
 
 #include <caf/all.hpp>
+#include <fstream>
 #include <latch>
 #include <troupe/async.hpp>
 #include <troupe/blocking.hpp>
 #include <troupe/recipes.hpp>
 #include <troupe/testing.hpp>
 
+#include "actors/client/testing/scratch_directory.hpp"
+#include "schema/request_types.capnp.h"
 #include "tests/ensemble/cut_proxy.hpp"
 
 using namespace troupe;
@@ -25,7 +28,8 @@ void wait_until(const std::function<bool()>& condition) {
 /// Each test case is a chroot of one node. `other` connects directly, and clients with `options` through a proxy.
 struct site {
   static std::string address() {
-    static const testing::ensemble node({.settings = {"container-check-interval=100ms"}});
+    static const testing::ensemble node(
+        {.plugins = {std::getenv("VERSIONS_PLUGIN")}, .settings = {"container-check-interval=100ms"}});
     return node.connect_string();
   }
   static std::string new_chroot() {
@@ -63,6 +67,7 @@ struct async_user {
   void put(const std::string& path) { async::queue(zk, path).put("").get(); }
   void read_cache(const std::string& path) { async::cache(zk, path).all().get(); }
   void sync() { zk.sync().get(); }
+  client::reply call(const client::call& request) { return zk.call(request).get(); }
 
   async::client zk;
   std::optional<async::lock> lock;
@@ -83,6 +88,7 @@ struct blocking_user {
   void put(const std::string& path) { blocking::queue(zk, path).put(""); }
   void read_cache(const std::string& path) { blocking::cache(zk, path).all(); }
   void sync() { zk.sync(); }
+  client::reply call(const client::call& request) { return zk.call(request); }
 
   client::blocking_client zk;
   std::optional<blocking::lock> lock;
@@ -120,6 +126,7 @@ struct actor_user {
     ask<recipes::snapshot>(recipes::spawn_cache(system, zk, {path}), recipes::ask_snapshot{});
   }
   void sync() { ask<client::done>(zk, client::sync{}); }
+  client::reply call(const client::call& request) { return ask<client::reply>(zk, request); }
 
   caf::actor_system_config config;
   caf::actor_system system{config};
@@ -226,6 +233,47 @@ IN_EACH_CLIENT("a refused release is reported, and repeated even after the recip
   user.drop();
   s.permit("/lock", zk::perm::all);
   wait_until([&] { return !s.is_taken("/lock"); });
+}
+
+IN_EACH_CLIENT("a lock is released while the disk is nearly full") {
+  const testing::scratch_directory directory;
+  const auto launcher = directory.path() / "troupe";
+  const auto require_free_space = [&](const char* size) {
+    std::ofstream(launcher) << "#!/bin/sh\nexec '" << std::getenv("TROUPE") << "' \"$@\" --set=min-free-space=" << size
+                            << "\n";
+    permissions(launcher, std::filesystem::perms::owner_all);
+  };
+  require_free_space("1MiB");
+  testing::ensemble node({.executable = launcher});
+  User user({.nodes = {node.connect_string()}, .session_timeout = 40s, .log = {}});
+  REQUIRE(user.try_lock({.path = "/lock", .patience = 30s}));
+  require_free_space("1000TiB");
+  node.restart(1);
+  async::client other(node.connect_string());
+  REQUIRE_THROWS(other.create("/more", "").get());
+  REQUIRE_FALSE(other.get_children("/lock").get().names.empty());
+  user.release();
+  CHECK(other.get_children("/lock").get().names.empty());
+}
+
+IN_EACH_CLIENT("a recursive delete stays below the chroot") {
+  site s;
+  async::client root(site::address());
+  root.ensure_path("/app/real").get();
+  s.other.ensure_path("/app/copy").get();
+  User(s.options).call({"troupe.delete-recursive", R"({"path":"/app"})"});
+  CHECK(root.exists("/app/real").get().stat.has_value());
+  CHECK(s.children("/").empty());
+}
+
+IN_EACH_CLIENT("a typed call reaches the version with its schema") {
+  const site s;
+  User user(s.options);
+  using reply = client::typed_reply<wire::CounterReply>;
+  const client::typed_call<wire::CounterRequest, wire::CounterReply> first("test.pay");
+  const client::typed_call<wire::ListRequest, wire::CounterReply> second("test.pay");
+  CHECK(reply(user.call(first.encoded()))->getValue() == 1);
+  CHECK(reply(user.call(second.encoded()))->getValue() == 2);
 }
 
 IN_EACH_CLIENT("a cache with a wrong password fails") {
