@@ -2,7 +2,6 @@
 
 #include <dlfcn.h>
 #include <execinfo.h>
-#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -13,8 +12,9 @@
 #include <array>
 #include <map>
 #include <span>
-#include <string_view>
 #include <vector>
+
+#include "actors/extension/quarantine.hpp"
 
 namespace troupe::actors {
 
@@ -103,24 +103,15 @@ const std::string* plugin_on_stack() {
   return nullptr;
 }
 
-/// A reader of stderr that hangs must not keep the node alive.
-void report_crash(const char* cause, const char* kind, const std::string& name) {
-  for (const std::string_view piece : {"troupe: ", cause, ": the node has crashed in the ", kind, name.c_str(),
-                                       ". Fix the plug-in, or remove it from `plugins`\n"}) {
-    pollfd output{STDERR_FILENO, POLLOUT, 0};
-    if (::poll(&output, 1, 1000) != 1 || ::write(STDERR_FILENO, piece.data(), piece.size()) < 0) return;
-  }
-}
-
 void on_fatal_signal(int number, siginfo_t* info, void* context) {
   const auto& fatal = *std::ranges::find(fatal_signals, number, &fatal_signal::number);
   const bool is_of_this_thread = info->si_code > 0 || (info->si_code == SI_TKILL && info->si_pid == ::getpid());
   if (is_of_this_thread && this_trap.cause != nullptr) {
     if (!this_trap.is_in_node && !is_overrun(*info, *static_cast<ucontext_t*>(context))) stop_this_thread(fatal.text);
-    report_crash(fatal.text, "request type ", *this_trap.request_type);
+    report_and_quarantine(fatal.text, "request type ", *this_trap.request_type);
     ::signal(number, SIG_DFL);
   } else if (const auto* plugin = is_of_this_thread ? plugin_on_stack() : nullptr) {
-    report_crash(fatal.text, "plug-in ", *plugin);
+    report_and_quarantine(fatal.text, "plug-in ", *plugin);
     ::signal(number, SIG_DFL);
   } else {
     ::sigaction(number, &fatal.previous, nullptr);

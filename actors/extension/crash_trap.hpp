@@ -3,7 +3,7 @@
 ///
 /// A handler that crashes does so on every node that runs the call, so ending the process would let one client take the quorum.
 /// Instead, the handler's thread stops for good where it is. Nothing is unwound, and the type's object is never used again.
-/// The process still ends if the node's memory is evidently corrupt, or if another thread crashes. It then names the plug-in's part.
+/// If the node's memory is evidently corrupt, or if another thread crashes in a plug-in, the node restarts (quarantine.hpp).
 
 #include <atomic>
 #include <cstddef>

@@ -11,6 +11,7 @@
 #include "actors/admin/extension_board.hpp"
 #include "actors/extension/crash_trap.hpp"
 #include "actors/extension/handler_clock.hpp"
+#include "actors/extension/quarantine.hpp"
 #include "actors/io/event_based_actor.hpp"
 #include "actors/messages.hpp"
 #include "cluster/extension/forwarding_context.hpp"
@@ -147,6 +148,10 @@ guarded_executor::guarded_executor(caf::actor_system& system, const extension::r
     w->state->label = type.about.name + "@" + std::to_string(type.about.version);
     w->state->board = board;
     w->state->publish(status::extension_state::working);
+    if (is_quarantined(w->state->label)) {
+      w->state->crash = "a fault that restarted the node";
+      spdlog::error(crashed(*w->state).text);
+    }
     w->handle = system.spawn<request_type_actor, caf::detached>();
   }
 }
@@ -185,6 +190,12 @@ outcome guarded_executor::run(const extension::registered& type, std::string_vie
     return failure;
   }
   w.state->publish(status::extension_state::stuck, lasting_suspension);
+  if (j->clock) {
+    watch_memory_of_handler(j->clock->thread(), w.state->label, [j] {
+      const std::lock_guard lock(j->lock);
+      return !j->done && j->state->crash == nullptr;
+    });
+  }
   hold.unlock();
   spdlog::warn(fmt::format("request type '{}' did not return within {} ms: suspended until it does", type.about.name,
                            type.about.bounds.time_ms));

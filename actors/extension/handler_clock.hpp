@@ -15,6 +15,7 @@ class handler_clock {
 
   /// Another thread calls this after each wait. `interval` is the wait that it asked for, because the real one includes pauses.
   std::chrono::nanoseconds sample(std::chrono::nanoseconds interval);
+  pid_t thread() const { return thread_; }
 
  private:
   std::chrono::nanoseconds cpu_time() const;

@@ -6,6 +6,7 @@
 
 #include "actors/extension/node_actor_options.hpp"
 #include "actors/extension/plugin_loader.hpp"
+#include "actors/extension/quarantine.hpp"
 #include "base/text.hpp"
 #include "cluster/extension/types/shipped.hpp"
 
@@ -21,13 +22,19 @@ struct registration final : plugin_registry {
     said("request type " + about.name + "@" + std::to_string(about.version));
   }
   void add_actor(const std::string& name, node_actor_factory f) override {
+    if (has_crashed) {
+      f = [](caf::actor_system&, const node_actor_setup&) -> node_actor {
+        throw std::runtime_error("its plug-in has crashed the node and is suspended; fix it, and restart the node");
+      };
+    }
     to.actors.add(name, std::move(f));
     said("actors of type " + name);
   }
   void said(const std::string& what) { append_item(brings, ", ", what); }
 
   node_types& to;
-  std::string brings;  ///< of the plug-in that is being loaded, for the log
+  std::string brings;        ///< of the plug-in that is being loaded, for the log
+  bool has_crashed = false;  ///< that plug-in, before the node restarted itself
 };
 
 void apply(const request_type_config& from, extension::limits& to) {
@@ -47,6 +54,7 @@ node_types open_node_types(const node_config& config) {
   registration plugins(out);
   for (auto& file : config.plugins) {
     plugins.brings.clear();
+    plugins.has_crashed = actors::is_quarantined(file.string());
     load_plugin(file, plugins);
     spdlog::info(fmt::format("plug-in {}: {}", file.string(), plugins.brings.empty() ? "nothing" : plugins.brings));
   }

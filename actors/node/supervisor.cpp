@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "actors/extension/quarantine.hpp"
 #include "actors/node/node.hpp"
 
 namespace troupe::actors {
@@ -73,6 +74,7 @@ caf::behavior supervisor::make_behavior() {
       [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({self_}); },
       [this](boxed<msg::shut_down>& m) {
         spdlog::info(fmt::format("{}: stopping", m->why));
+        disable_quarantine();
         if (std::exchange(was_told_to_stop_, true)) return stop(0);  // told twice: somebody is in a hurry
         if (!to_.node_actors) return leave();
         // Custom actors can close their sessions only while the node serves.

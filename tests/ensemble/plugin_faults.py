@@ -1,6 +1,7 @@
 """Faults of plug-ins neither take the quorum nor stay unreported. Argument: the plug-in of plugins/crashing.cpp."""
 
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -59,13 +60,30 @@ class PluginFaults(unittest.TestCase):
         self.restart(leader, {})
         wait_for_status(self.place, lambda now: "divides" not in json.dumps(now["findings"]), "the restart ends the suspension")
 
-    def test_a_call_that_corrupts_memory_costs_one_node_which_names_the_type(self):
+    def test_a_repeated_call_that_corrupts_memory_restarts_each_node_at_most_once(self):
+        restarted = []
         leader = self.start(3)
-        followers = self.ensemble.followers()
-        self.assertRaises(ConnectionLoss, call(self.client(followers[0]), "overruns").get)
-        self.ensemble.server_log(leader).wait_for("the node has crashed in the request type overruns@1")
-        self.ensemble.wait_for_all(followers)
-        self.client(followers[0]).create("/afterwards")
+        while leader not in restarted:
+            client = self.client(leader if restarted else self.ensemble.followers()[0])
+            self.assertRaises(ConnectionLoss, call(client, "overruns").get)
+            self.ensemble.server_log(leader).wait_for("the node has crashed in the request type overruns@1")
+            wait_for_finding(self.place, "request-type-suspended", "overruns@1", leader)
+            restarted.append(leader)
+            leader = self.ensemble.wait_for_all()
+        client = self.client(leader)
+        self.assertRaises(SystemZookeeperError, call(client, "overruns").get)
+        self.assertIsNone(client.exists("/half-done"))
+        call(client, "computes").get()
+
+    @unittest.skipIf("TSAN_OPTIONS" in os.environ, "a node does not measure its memory under a sanitizer")
+    def test_a_handler_that_exhausts_memory_is_suspended_until_the_next_start(self):
+        self.start(1, memory='"256MiB"')
+        self.assertRaises((OperationTimeoutError, ConnectionLoss), call(self.client(1), "hoards").get)
+        self.ensemble.server_log(1).wait_for("out of memory: the node has crashed in the request type hoards@1")
+        wait_for_finding(self.place, "request-type-suspended", "hoards@1 (its handler has crashed)", 1)
+        self.assertRaises(SystemZookeeperError, call(self.client(1), "hoards").get)
+        self.restart(1, {})
+        wait_for_status(self.place, lambda now: "hoards" not in json.dumps(now["findings"]), "the restart ends the suspension")
 
     def test_pauses_of_the_process_do_not_count_against_a_handler(self):
         self.start(1)

@@ -88,7 +88,7 @@ TEST_CASE("a leader-only actor answers through a follower, and a graceful stop c
   CHECK(zk.ask("it", "pid").get().bytes != process);
 }
 
-TEST_CASE("a node that crashes in a custom actor names the plug-in") {
+TEST_CASE("a node that crashes in a custom actor names the plug-in, and serves again without the actor") {
   const testing::ensemble nodes(
       {1,
        {plugin_in("REPORTER_PLUGIN")},
@@ -96,4 +96,7 @@ TEST_CASE("a node that crashes in a custom actor names the plug-in") {
   async::client zk(nodes.connect_string());
   CHECK_THROWS(zk.ask("it", "abort").get());
   CHECK(nodes.server_log(1).find("the node has crashed in the plug-in ") != std::string::npos);
+  zk.sync().get();
+  CHECK_THROWS_WITH(zk.ask("it", "abort").get(), Contains("has ended"));
+  zk.create("/afterwards", "").get();
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <vector>
 
 #include "actors/extension/plugin.hpp"
 
@@ -28,6 +29,15 @@ void overrun() {
   auto* buffer = static_cast<char*>(::mmap(nullptr, 2 * page, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
   ::mprotect(buffer + page, page, PROT_NONE);
   for (volatile char* at = buffer;; ++at) *at = 1;
+}
+
+void hoard() {
+  std::vector<std::string> blocks(512);
+  for (auto& block : blocks) {
+    block.assign(1 << 20, 'x');
+    ::usleep(1000);
+  }
+  ::pause();
 }
 
 void compute() {
@@ -60,6 +70,7 @@ class crashing final : public request_type {
     if (how == "walks") recurse(&tree);
     if (how == "exits") std::exit(1);
     if (how == "overruns") overrun();
+    if (how == "hoards") hoard();
     if (how == "hangs") ::pause();
     std::abort();
   }
@@ -73,5 +84,5 @@ class crashing final : public request_type {
 extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
   for (const auto* name : {"divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "aborts", "overruns"})
     registry.add(std::make_shared<crashing>(name, 1000));
-  for (const auto* name : {"computes", "hangs"}) registry.add(std::make_shared<crashing>(name, 50));
+  for (const auto* name : {"computes", "hangs", "hoards"}) registry.add(std::make_shared<crashing>(name, 50));
 }

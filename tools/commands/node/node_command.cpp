@@ -24,6 +24,7 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/processors.hpp"
+#include "actors/extension/quarantine.hpp"
 #include "actors/http/server.hpp"
 #include "actors/kerberos/environment.hpp"
 #include "base/bundle.hpp"
@@ -165,16 +166,25 @@ void replace_process(const std::filesystem::path& program, std::vector<std::stri
   write_patiently(STDERR_FILENO, complaint("cannot execute " + program.string() + ": " + reason));
 }
 
-void start_again() {
+/// The program and the arguments that start this node again.
+std::pair<std::filesystem::path, std::vector<std::string>> own_command() {
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   std::vector<std::string> words;
   for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
   file.close();
   const auto program = std::ranges::find_if(words, [](const auto& word) { return word.ends_with("/libexec/troupe"); });
-  if (bundle_directory().empty() || program == words.end()) return replace_process("/proc/self/exe", std::move(words));
+  if (bundle_directory().empty() || program == words.end()) return {"/proc/self/exe", std::move(words)};
   // In a bundle, /proc/self/exe is the loader, which does not fit the C library of an upgrade. The launcher adds the loader's arguments again.
   words.erase(words.begin(), program);
-  replace_process(own_program(), std::move(words));
+  return {own_program(), std::move(words)};
+}
+
+void start_again() { std::apply(replace_process, own_command()); }
+
+void prepare_for_plugin_faults(const node_config& config) {
+  if (config.plugins.empty()) return;
+  const auto [program, words] = own_command();
+  actors::enable_quarantine(program, words, config.memory_bytes);
 }
 
 /// Libraries read their variables when they are loaded, and `troupe down` recognizes a node by its arguments.
@@ -196,6 +206,7 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   explain_crashes(config.data_dir);
   fit_connections(config);
   fit_memory(config);
+  prepare_for_plugin_faults(config);
   fit_threads(config, caf);
   int code = 2;
   try {
