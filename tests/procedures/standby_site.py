@@ -70,8 +70,9 @@ class StandbySite(Scenario):
         client.sync(parent)
         self.assertLessEqual(names, set(client.get_children(parent)))
 
-    def fail_over_and_back(self, first, second):
-        sites = self.sites = self.machines(size=len(first + second), flags=["--set=read-only-mode=true"])
+    def fail_over_and_back(self, first, second, has_reconfig):
+        lines = "reconfigEnabled=true" if has_reconfig else ""
+        sites = self.sites = self.machines(lines, size=len(first + second), flags=["--set=read-only-mode=true"])
         sites.observers = set(second)
         sites.reset_configuration()
         sites.up()
@@ -107,7 +108,13 @@ class StandbySite(Scenario):
         self.assertIn("/first/0", harness.run("tree", f"--data={sites.data(1)}/troupe/damaged")[1])
 
         writer.wait_for_more()
-        self.follow_manual("Fail back", standby, "--auth=" + zoo_servers.SUPERUSER)
+        if has_reconfig:
+            self.follow_manual("Fail back", standby, "--auth=" + zoo_servers.SUPERUSER)
+        else:
+            runbook = Runbook("standby.md", "Fail back", sites.directory, {"DATA-DIR": sites.data(second[-1]) / "troupe"})
+            runbook.run(runbook.quoted("truncate"))
+            sites.stop(second[-1])
+            sites.start(second[-1])
         sites.wait_for(lambda: all(sites.mode(node) == "observer" for node in second), "the second site observes")
         writer.wait_for_more()
         written = writer.finish()
@@ -116,10 +123,10 @@ class StandbySite(Scenario):
         self.assert_has(1, "/second", written)
 
     def test_the_first_site_is_lost_under_writes_and_comes_back(self):
-        self.fail_over_and_back([1, 2, 3], [4, 5])
+        self.fail_over_and_back([1, 2, 3], [4, 5], has_reconfig=False)
 
     def test_a_single_voter_is_fenced_too(self):
-        self.fail_over_and_back([1], [2])
+        self.fail_over_and_back([1], [2], has_reconfig=True)
 
 
 if __name__ == "__main__":
