@@ -138,10 +138,14 @@ class admission_check {
     if (!result_.proven && !request_.take_over && !may_catch_up && !earlier_.may_be_writers()) refuse_unproven();
   }
 
-  relation compare() {
+  contents readable_files() const {
     auto readable = all_;
     if (request_.new_key) readable.log.clear();
-    const auto [found, archived] = compare_with_archive(result_.writer, store_, readable);
+    return readable;
+  }
+
+  relation compare() {
+    const auto [found, archived] = compare_with_archive(result_.writer, store_, readable_files());
     if (conflicts(found)) return found;
     result_.archived = archived;
     find_end();
@@ -175,9 +179,10 @@ class admission_check {
     result_.end.reset();
     result_.corrupted.clear();
     // Earlier releases can read such a timeline too, because its ids and zxids set it apart. After a fork,
-    // its parent may be in any series, and the log of another series must not pass for its past.
+    // its parent may be in any series or in none, and the log of another fork must not pass for its past.
     if (all_.series == 0 && !all_.bases.empty() && !same_timeline(lineage_of(newest()), writer()) &&
-        is_above_archive(result_.writer.checkpoint))
+        is_above_archive(result_.writer.checkpoint) &&
+        !descends_from_other_fork(result_.writer, store_, readable_files()))
       return;
     result_.series =
         next_series(all_.series, result_.writer.epochs.last_id() ^ static_cast<std::uint32_t>(writer().history.id));

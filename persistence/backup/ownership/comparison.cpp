@@ -89,4 +89,15 @@ comparison compare_with_archive(const node_history& own, const store& repository
   return result;
 }
 
+bool descends_from_other_fork(const node_history& own, const store& repository, const contents& all) {
+  return std::ranges::any_of(own.origin.history.ancestors, [&](const zab::ancestor& parent) {
+    const node_history inherited{own.origin, own.epochs.up_to(parent.branch_zxid)};
+    auto archive = all;
+    std::erase_if(archive.bases, [&](const manifest& base) { return base.history.id != parent.id; });
+    std::erase_if(archive.log, [&](const log_piece& file) { return file.after >= parent.branch_zxid; });
+    if (archive.bases.empty() || inherited.epochs.last_id() == 0) return false;
+    return conflicts(compare_with_archive(inherited, repository, archive).found);
+  });
+}
+
 }  // namespace troupe::backup

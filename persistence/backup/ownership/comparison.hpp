@@ -26,4 +26,8 @@ struct comparison {
 /// Compares with the newest base backup, if any, and with the log after it. Reads two log files, unless they are corrupted.
 comparison compare_with_archive(const node_history&, const store&, const contents&);
 
+/// True if a restore or recovery has given the node transactions that contradict the archive of the history it came from.
+/// Its identity cannot show that, because all forks of a history have the same id.
+bool descends_from_other_fork(const node_history&, const store&, const contents&);
+
 }  // namespace troupe::backup

@@ -82,9 +82,11 @@ void require_backups_of(const node_files& node, zxid_t committed, const store& r
   const auto own = node_log(node).lineage_at(committed);
   if (diverge(lineage_of(newest), own) && !own.history.descends_from(newest.history.id))
     refuse("their histories are " + history_id_text(newest.history) + " and " + history_id_text(own.history));
-  if (same_timeline(lineage_of(newest), own)) {
-    const auto known_committed = node_log(node).last_committed(committed);
-    const auto found = compare_with_archive(read_history(node, known_committed), repository, all).found;
+  const auto history = read_history(node, node_log(node).last_committed(committed));
+  if (!same_timeline(lineage_of(newest), own)) {
+    if (descends_from_other_fork(history, repository, all)) refuse("the node was recovered from another fork");
+  } else {
+    const auto found = compare_with_archive(history, repository, all).found;
     if (conflicts(found)) refuse("their transaction logs differ");
     if (found != zab::relation::unknown) return;
   }

@@ -1,6 +1,7 @@
 // Clones and rollbacks that have the repository of their original.
 
 #include "persistence/backup/operations/ensemble_restore.hpp"
+#include "persistence/backup/operations/recovery.hpp"
 #include "persistence/backup/operations/verify_all.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
@@ -131,6 +132,36 @@ TEST_CASE_FIXTURE(original_and_copy, "a restore of the undone branch stays apart
   const auto mark = ensemble_restore(env, {.into = {fresh.path}, .timeline = "original"}).execute().mark;
   CHECK(ensemble_restore(env, {.mark = mark}).plan().restored->tree().sum() == node.database->sum());
   CHECK(admit(kept, kept.list(), {}, {fresh.path, node_log(fresh.path).last()}).series > kept.list().series);
+}
+
+TEST_CASE_FIXTURE(original_and_copy,
+                  "a recovery from a fork that never archived does not inherit the other fork's log") {
+  lead_epoch(*this, 3, 30, 3);
+  archive(*this);
+  bool is_fork = true;
+  SUBCASE("with lower zxids") { lead_epoch(copy, 3, 31, 2); }
+  SUBCASE("with higher zxids") { lead_epoch(copy, 4, 41, 1); }
+  SUBCASE("a node that only lags does inherit it") {
+    lead_epoch(copy, 3, 30, 2);
+    is_fork = false;
+  }
+  const persistence::scratch stopped;
+  const persistence::scratch fresh;
+  std::filesystem::copy(copy.data.path, stopped.path, std::filesystem::copy_options::recursive);
+  recovery operation(env, {.data = {stopped.path}, .into = {fresh.path}, .choice = recovery_choice::data});
+  operation.survey();
+  operation.execute(operation.plan());
+  const auto first = node_log(fresh.path).last();
+  if (is_fork)
+    CHECK_THROWS_WITH(require_backups_of(fresh.path, first, kept, kept.list()), doctest::Contains("another fork"));
+  else
+    CHECK_NOTHROW(require_backups_of(fresh.path, first, kept, kept.list()));
+
+  let_lease_expire();
+  manual_backup(env, {fresh.path}).execute();
+  CHECK(inherited_log(kept.list()).contains(make_zxid(3, 1)) == !is_fork);
+  CHECK(choose(kept.list(), {.zxid = make_zxid(3, 1)}).has_value() == !is_fork);
+  CHECK(restores(*this, "original"));
 }
 
 TEST_CASE_FIXTURE(original_and_copy, "a moved ensemble continues the timeline when the lease has expired") {
