@@ -6,6 +6,7 @@
 #include <optional>
 #include <tuple>
 
+#include "base/resident_memory.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/founding.hpp"
@@ -17,6 +18,7 @@
 #include "persistence/log/journal.hpp"
 #include "persistence/log/lmdb_log.hpp"
 #include "persistence/store/file_io.hpp"
+#include "persistence/store/unfinished_store.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::persistence {
@@ -96,6 +98,7 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     about.checkpoint = state->zxid();
     from.state = std::move(state);
   });
+  release_free_memory();
   attempt([&] {
     const lmdb_log_settings settings{
         .directory = directory / "log", .map_size_bytes = readers_map_size, .journaled = true, .mendable = true};
@@ -169,7 +172,7 @@ std::optional<survivors::stretch> survivors::next_stretch(zxid_t after, bool is_
   return next;
 }
 
-survivors::result survivors::rebuild(state_store& into, const progress& told) const {
+survivors::result survivors::rebuild(const progress& told) const {
   const auto& best = newest();
   const auto& from = *opened_[static_cast<std::size_t>(&best - list_.data())];
   // Checkpoints hold only what was committed, which is in every later history: that of another node does as well.
@@ -185,16 +188,9 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
   if (base != &from)
     out.notes.push_back("the checkpoint of " + best.directory.string() + (from.state ? " is older" : " is corrupt") +
                         ": taken from another directory");
-  const auto copied = part_of(told, 0, 2);
+  while (opened_[out.base].get() != base) ++out.base;
+  out.tree = base->state->load(part_of(told, 0, 2));
   const auto applied = part_of(told, 1, 2);
-  if (base->state->zxid() != 0)
-    for (std::uint32_t index = 0, last = 0; last == 0; ++index) {
-      const auto chunk = base->state->read_chunk(index, piece_bytes);
-      last = chunk.last ? 1 : 0;
-      into.install_chunk(chunk);
-      copied((index + 1) * piece_bytes, base->state->size_bytes());
-    }
-  out.tree = into.load();
 
   std::vector<tree::applied_change> changes;
   std::size_t mended = 0;
@@ -238,8 +234,19 @@ survivors::result survivors::rebuild(state_store& into, const progress& told) co
     out.notes.push_back(std::to_string(mended) + (mended == 1 ? " corrupt record was" : " corrupt records were") +
                         " taken from the other directories");
   if (out.tree->zxid() == 0) throw storage_error(best.directory.string() + ": no transaction can be read");
-  into.write(out.tree->take_delta());
   return out;
+}
+
+void survivors::write(result& rebuilt, state_store& into, const progress& told) const {
+  auto& base = *opened_[rebuilt.base]->state;
+  if (base.zxid() != 0)
+    for (std::uint32_t index = 0; !into.install_chunk(base.read_chunk(index, piece_bytes)); ++index)
+      told(index * piece_bytes, base.size_bytes());
+  write_changes_in_steps(*rebuilt.tree, into);
+}
+
+void survivors::unlock() {
+  for (const auto& one : opened_) one->lock.reset();
 }
 
 }  // namespace troupe::persistence

@@ -50,10 +50,15 @@ class survivors {
     std::vector<std::string> notes;  ///< what was taken from where, what is missing
     std::int64_t time_ms = 0;        ///< of the last transaction; 0: the checkpoint has it
     zxid_t lost_from = 0;  ///< from here on the newest log can't be read in any of them; 0: all of it could be
+    std::size_t base = 0;  ///< the index of the directory whose checkpoint the tree began with
   };
-  /// The tree at the end of the newest log: its damaged records, and a damaged checkpoint, are taken from the others. Writes
-  /// it to `into`, which is empty. Throws storage_error if there is no checkpoint to begin with.
-  result rebuild(state_store& into, const progress& = no_progress) const;
+  /// The tree at the end of the newest log: its damaged records, and a damaged checkpoint, are taken from the others.
+  /// Throws storage_error if there is no checkpoint to begin with.
+  result rebuild(const progress& = no_progress) const;
+  /// Writes that tree to `into`, which is empty. A result can be written only once.
+  void write(result&, state_store& into, const progress& = no_progress) const;
+  /// Allows the directories to be replaced. Their open files stay readable.
+  void unlock();
 
  private:
   struct opened;

@@ -56,9 +56,6 @@ TEST_CASE("whoever reads the files of a stopped node is told how far that has co
   }
   told_parts reading;
   SUBCASE("its tree") { stopped_directory(place.path).tree_at(make_zxid(1, 4), reading.told); }
-  SUBCASE("what is left of it") {
-    memory_state into;
-    survivors({place.path}).rebuild(into, reading.told);
-  }
+  SUBCASE("what is left of it") { survivors({place.path}).rebuild(reading.told); }
   reading.check_that_they_lead_to_the_end();
 }

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include "base/hex.hpp"
+#include "base/resident_memory.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/ensemble_mark.hpp"
@@ -103,8 +105,6 @@ bool has_drill_mark(environment& env, const std::vector<std::filesystem::path>& 
 }  // namespace
 
 void recovery::survey_data(const persistence::survivors& all, const progress& told) {
-  data_.directories = all.list();
-  require_one_ensemble(all);
   auto& last = data_.last_epoch;
   for (const auto& one : all.list()) {
     last.epoch = std::max({last.epoch, one.accepted_epoch, epoch_of(one.last), epoch_of(one.checkpoint)});
@@ -124,12 +124,15 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
     for (const auto& one : all.list())
       if (data_.parent.id == 0 && one.history.id != 0) data_.parent = one.history;
-    auto rows = std::make_unique<persistence::memory_state>();
-    const auto made = all.rebuild(*rows, told);
-    describe_tree(data_, *made.tree, made.time_ms);
-    data_.notes = made.notes;
-    data_.lost_from = made.lost_from;
-    data_.rows = std::move(rows);
+    rebuilt_ = all.rebuild(told);
+    describe_tree(data_, *rebuilt_.tree, rebuilt_.time_ms);
+    data_.notes = rebuilt_.notes;
+    data_.lost_from = rebuilt_.lost_from;
+    data_.rows = [this](persistence::state_store& to, const progress& written) {
+      auto made = rebuilt_.tree ? std::exchange(rebuilt_, {}) : survivors_->rebuild();
+      survivors_->write(made, to, written);
+      return std::move(made.tree);
+    };
   } catch (const storage_error& e) {
     data_.problem = e.what();
   }
@@ -137,17 +140,18 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
 
 void recovery::survey(const progress& told) {
   const std::size_t steps = env_.has_repository() ? 3 : 2;
-  survey_data(*open_with_damaged(env_, request_.data, persistence::part_of(told, 0, steps)),
-              persistence::part_of(told, 1, steps));
-  if (!env_.has_repository()) {
-    if (!data_.rows) throw storage_error(data_.problem);
-    return;
-  }
+  survivors_ = open_with_damaged(env_, request_.data, persistence::part_of(told, 0, steps));
+  data_.directories = survivors_->list();
+  require_one_ensemble(*survivors_);
   try {
-    read_repository(persistence::part_of(told, 2, steps));
+    if (env_.has_repository()) read_repository(persistence::part_of(told, 1, steps));
   } catch (const storage_error& e) {
     archive_.problem = e.what();
   }
+  release_free_memory();
+  survey_data(*survivors_, persistence::part_of(told, steps - 1, steps));
+  survivors_->unlock();
+  if (!env_.has_repository() && !data_.rows) throw storage_error(data_.problem);
 }
 
 void recovery::read_repository(const progress& told) {
@@ -172,11 +176,14 @@ void recovery::read_repository(const progress& told) {
   archive_.origin = lineage_of(base);
   archive_.parent = parent_in_repository(env_, base);
   archive_.taken_by = base.source;
-  auto rows = std::make_unique<persistence::memory_state>();
-  const auto restored = restore(from, all, choose_base(all, {}, {}), {.allow_gap = true}, rows.get(), told);
-  rows->write(restored->tree().take_delta());
+  const auto start = choose_base(all, {}, {});
+  const auto restored = restore(from, all, start, {.allow_gap = true}, nullptr, told);
   describe_tree(archive_, restored->tree(), restored->time_ms() != 0 ? restored->time_ms() : base.checkpoint_ms);
-  archive_.rows = std::move(rows);
+  archive_.rows = [this, all, start](persistence::state_store& to, const progress& written) {
+    rebuilt_.tree.reset();
+    release_free_memory();
+    return restore(env_.repository(), all, start, {.allow_gap = true}, &to, written)->take_tree();
+  };
 }
 
 bool recovery::sources_differ_in_timeline() const {
@@ -253,12 +260,10 @@ recovery_plan recovery::plan() const {
 void recovery::execute(const recovery_plan& plan, const progress& told,
                        const std::function<void(const written_directory&)>& on_written) const {
   const auto fill = [&](persistence::state_store& to) {
-    constexpr std::size_t chunk_bytes = std::size_t{1} << 20;
-    auto& rows = *plan.source->rows;
-    const auto all_bytes = rows.size_bytes();
-    for (std::uint32_t index = 0; !to.install_chunk(rows.read_chunk(index, chunk_bytes)); ++index)
-      told(index * chunk_bytes, all_bytes);
-    persistence::begin_new_history(*to.load(), plan.epoch, to);
+    const auto written = plan.source->rows(to, told);
+    if (written->zxid() != plan.source->zxid || written->sum() != plan.source->sum)
+      throw storage_error("the source has changed since the recovery was planned; run the command again");
+    persistence::begin_new_history(*written, plan.epoch, to);
     told(0, 0);  // the last moment at which the recovery can be interrupted
     return plan.founded;
   };

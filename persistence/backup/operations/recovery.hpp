@@ -5,14 +5,14 @@
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/repository/coverage.hpp"
 #include "persistence/repair/survivors.hpp"
-#include "persistence/store/memory_store.hpp"
 
 namespace troupe::backup {
 
-/// A tree from which the new ensemble can begin. It is held in memory, because its source may be replaced.
+/// A tree from which the new ensemble can begin. Only one tree at a time is in memory.
 struct recovery_source {
-  std::unique_ptr<persistence::memory_state> rows;  ///< null: the source is absent, or has a problem
-  std::string problem;                              ///< why the source cannot be read
+  /// Writes the tree to an empty checkpoint, and returns it. Null: the source is absent, or has a problem.
+  std::function<std::unique_ptr<tree::database>(persistence::state_store&, const progress&)> rows;
+  std::string problem;  ///< why the source cannot be read
   zxid_t zxid = 0;
   std::int64_t time_ms = 0;
   std::size_t znodes = 0;
@@ -71,6 +71,8 @@ struct recovery_plan {
 class recovery {
  public:
   recovery(environment& env, recovery_request request) : env_(env), request_(std::move(request)) {}
+  recovery(const recovery&) = delete;
+  recovery& operator=(const recovery&) = delete;
 
   /// Reads both sources, and writes nothing. Throws persistence::storage_error if the directories belong to different ensembles, or
   /// are the only source and unusable; data().directories then shows what was found.
@@ -99,6 +101,8 @@ class recovery {
 
   environment& env_;
   recovery_request request_;
+  std::unique_ptr<persistence::survivors> survivors_;
+  persistence::survivors::result rebuilt_;  ///< saves loading the tree again for the first directory
   surviving_data data_;
   archived_data archive_;
 };

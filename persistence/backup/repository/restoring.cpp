@@ -8,6 +8,7 @@
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/log_junction.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
+#include "persistence/store/unfinished_store.hpp"
 
 namespace troupe::backup {
 
@@ -238,6 +239,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
   to.limit().require_unambiguous(out->tree().zxid());
   if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
   if (out->tree().zxid() == 0) throw storage_error("the backup " + m.name + " is empty");
+  if (copy != nullptr) persistence::write_changes_in_steps(out->tree(), *copy);
   return out;
 }
 

@@ -33,8 +33,8 @@ void read_or_merged(const store&, const log_piece&, const std::function<void(con
 /// The newest base backup from which the moment can be reached; nothing if there is none.
 std::optional<manifest> choose(const contents&, const moment&);
 
-/// The tree as of the moment, from this base backup and the log behind it. With `copy`, an empty store, the rows of the
-/// base backup are installed in it, so that tree().take_delta() is what it lacks. Throws archive_gap if the log ends
+/// The tree as of the moment, from this base backup and the log behind it. With `copy`, an empty store, the tree is also
+/// written there. Throws archive_gap if the log ends
 /// in a gap before the moment, and persistence::storage_error otherwise.
 std::unique_ptr<replay> restore(const store&, const contents&, const manifest&, const moment&,
                                 persistence::state_store* copy = nullptr, const progress& = no_progress);
