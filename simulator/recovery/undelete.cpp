@@ -87,7 +87,7 @@ void recovery_operator::write_back(const tree::database& earlier, const std::str
   subtrees::undelete_choices choices;
   choices.remove_later = chance_.one_in(4);
   choices.overwrite = chance_.one_in(2);
-  const subtrees::earlier_subtree subtree(earlier, top);
+  subtrees::earlier_subtree subtree(earlier, top);
   const auto request = subtree.undelete_request(choices);
   session.connect(nodes_.any_node(chance_));
   session.exists("/", [](zk::err, const zk::stat&) {});

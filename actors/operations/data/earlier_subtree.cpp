@@ -1,5 +1,10 @@
 #include "actors/operations/data/earlier_subtree.hpp"
 
+#include <capnp/message.h>
+
+#include <deque>
+#include <utility>
+
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 
@@ -21,6 +26,27 @@ znode_line line_of(const tree::database& db, const std::string& path, const tree
 
 earlier_subtree::earlier_subtree(const tree::database& earlier, std::string top)
     : top_(std::move(top)), zxid_(earlier.zxid()) {
+  copy_from(earlier, [](const std::string&) {});
+}
+
+earlier_subtree::earlier_subtree(std::unique_ptr<tree::database> earlier, std::string top)
+    : top_(std::move(top)), zxid_(earlier->zxid()) {
+  copy_from(*earlier, [&](const std::string& path) {
+    if (path == "/" || is_kept_by_server(path)) return;
+    constexpr unsigned message_words = 64;
+    capnp::MallocMessageBuilder message(message_words);
+    auto transaction = message.initRoot<wire::Transaction>();
+    auto change = transaction.initChanges(1)[0];
+    change.setPath(path.c_str());
+    change.setDelete();
+    std::vector<tree::applied_change> applied;
+    earlier->apply(earlier->zxid() + 1, transaction.asReader(), applied);
+  });
+}
+
+/// Children come before their parents, so that `on_copied` can delete each znode.
+void earlier_subtree::copy_from(const tree::database& earlier,
+                                const std::function<void(const std::string& path)>& on_copied) {
   // The subtree would seem to have been empty, and --delete would remove every quota.
   if (is_kept_by_server(top_))
     throw std::runtime_error(top_ + ": znodes in /zookeeper are not restored; `troupe tree --path=" + top_ +
@@ -29,9 +55,14 @@ earlier_subtree::earlier_subtree(const tree::database& earlier, std::string top)
     if (is_kept_by_server(path) || earlier.stat_of(node).ephemeral_owner != 0) return;
     auto line = line_of(earlier, path, node);
     line.sequence = earlier.creates_of(node);
-    to.emplace(path, std::move(line));
+    to.emplace_hint(to.begin(), path, std::move(line));
   };
-  tree::walk(earlier, top_, [&](const std::string& path, const tree::znode& node) { copy(znodes_, path, node); });
+  std::deque<std::string> paths;
+  tree::walk(earlier, top_, [&](const std::string& path, const tree::znode&) { paths.push_back(path); });
+  for (; !paths.empty(); paths.pop_back()) {
+    copy(znodes_, paths.back(), *earlier.find(paths.back()));
+    on_copied(paths.back());
+  }
   for (auto above = top_; above != "/";) {
     above = std::string(tree::parent_of(above));
     if (const auto* node = earlier.find(above)) copy(ancestors_, above, *node);
@@ -48,13 +79,17 @@ write_request earlier_subtree::request(bool remove_later) const {
   return {znodes_, ancestors_, remove_later ? std::optional(top_) : std::nullopt};
 }
 
-write_request earlier_subtree::undelete_request(const undelete_choices& choices) const {
+write_request earlier_subtree::take_request(bool remove_later) {
+  return {std::exchange(znodes_, {}), ancestors_, remove_later ? std::optional(top_) : std::nullopt};
+}
+
+write_request earlier_subtree::undelete_request(const undelete_choices& choices) {
   if (empty() && !choices.remove_later)
     throw std::runtime_error(top_ + " did not exist then, or was ephemeral; --delete removes what was created since");
   if (!choices.names_moment && is_emptied_container())
     throw std::runtime_error(
         top_ + " was an empty container then, which the server would remove again; name an earlier moment with --at");
-  return request(choices.remove_later);
+  return take_request(choices.remove_later);
 }
 
 std::vector<std::string> earlier_subtree::conflicts(const write_plan& plan, const undelete_choices& choices) const {

@@ -18,20 +18,25 @@ class earlier_subtree {
  public:
   /// Copies `top` and all below it, without ephemerals and without /zookeeper.
   earlier_subtree(const tree::database& earlier, std::string top);
+  /// The same, but frees the tree as the copy grows.
+  earlier_subtree(std::unique_ptr<tree::database> earlier, std::string top);
 
   bool empty() const { return znodes_.empty(); }
   bool contains(const std::string& path) const { return znodes_.contains(path); }
   /// `remove_later`: deletes the znodes that the earlier state does not have.
   write_request request(bool remove_later) const;
+  /// The same without a copy: the znodes move into the request.
+  write_request take_request(bool remove_later);
 
-  /// Throws std::runtime_error if nothing would return, or nothing that lasts.
-  write_request undelete_request(const undelete_choices&) const;
+  /// As take_request. Throws std::runtime_error if nothing would return, or nothing that lasts.
+  write_request undelete_request(const undelete_choices&);
   /// The newer znodes that the plan would overwrite without the operator's consent.
   std::vector<std::string> conflicts(const write_plan&, const undelete_choices&) const;
   /// Throws std::runtime_error if there are any.
   void require_no_conflict(const write_plan&, const undelete_choices&) const;
 
  private:
+  void copy_from(const tree::database&, const std::function<void(const std::string& path)>& on_copied);
   bool is_emptied_container() const;
 
   std::string top_;

@@ -25,7 +25,8 @@ void add_znode(subtree& to, znode_line line, const zk::stat& stat) {
 }
 
 /// With `permissions`, a masked ACL is an error.
-subtree collect_subtree(zkclient::znode_client& from, const std::string& top, zkclient::permission_check* permissions) {
+subtree collect_subtree(zkclient::znode_client& from, const std::string& top, zkclient::permission_check* permissions,
+                        const std::function<void(znode_line&)>& on_read = {}) {
   subtree out;
   for (zkclient::subtree_walk walk(top, {.permissions = permissions}); !walk.is_done();) {
     for (auto& znode : walk.next_batch(from)) {
@@ -35,6 +36,7 @@ subtree collect_subtree(zkclient::znode_client& from, const std::string& top, zk
         throw std::runtime_error(znode.line.path +
                                  ": its complete ACL cannot be read without ADMIN permission. Log in as a user who "
                                  "has that permission, or as a superuser (--auth, --jaas or --tls-certificate)");
+      if (on_read && znode.stat.ephemeral_owner == 0) on_read(znode.line);
       add_znode(out, std::move(znode.line), znode.stat);
     }
   }
@@ -43,8 +45,9 @@ subtree collect_subtree(zkclient::znode_client& from, const std::string& top, zk
 
 }  // namespace
 
-subtree read_what_is_there(zkclient::znode_client& from, const std::string& top) {
-  return collect_subtree(from, top, nullptr);
+subtree read_what_is_there(zkclient::znode_client& from, const std::string& top,
+                           const std::function<void(znode_line&)>& on_read) {
+  return collect_subtree(from, top, nullptr, on_read);
 }
 
 std::runtime_error refused(const std::string& path, const std::string& doing, zk::err e) {

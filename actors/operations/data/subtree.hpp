@@ -2,6 +2,7 @@
 /// A subtree of a running ensemble, read through its client port.
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <stdexcept>
 #include <string>
@@ -26,8 +27,9 @@ struct subtree {
 /// Throws std::runtime_error for what may not be read, including the digests of an ACL.
 subtree read_subtree(zkclient::znode_client&, zkclient::permission_check&, const std::string& top);
 
-/// The same, but empty if there is no such znode, and with digests as the server shows them.
-subtree read_what_is_there(zkclient::znode_client&, const std::string& top);
+/// The same, but empty if there is no such znode, and with digests as the server shows them. `on_read` may change each znode.
+subtree read_what_is_there(zkclient::znode_client&, const std::string& top,
+                           const std::function<void(znode_line&)>& on_read = {});
 
 /// Adds the data, ACL and versions of one znode to `to` when the replies come.
 void read_znode(zkclient::znode_client&, const std::string& path, subtree& to);

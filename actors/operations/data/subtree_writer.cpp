@@ -32,41 +32,65 @@ class write_planner {
   write_planner(zkclient::znode_client& to, zkclient::permission_check& permissions)
       : to_(to), permissions_(permissions) {}
 
-  write_plan plan(const write_request& request) {
-    const auto& wanted = request.wanted;
-    const auto& ancestors = request.ancestors;
-    auto all = wanted;
-    for (const auto& one : wanted)
-      for (auto above = std::string(tree::parent_of(one.first)); above.size() > 1 && !all.contains(above);
-           above = std::string(tree::parent_of(above))) {
-        const auto known = ancestors.find(above);
-        all.emplace(above, known != ancestors.end() ? known->second : znode_line{above, std::string(), {}});
-      }
-    if (request.remove_below) there_ = read_what_is_there(to_, *request.remove_below);
-    plan_removals(wanted);
-    for (const auto& one : all)
-      if (!there_.znodes.contains(one.first)) read_znode(to_, one.first, there_);
-    to_.wait();
-    plan_counters(all, wanted);
-    check_permissions(all, wanted);
-    for (const auto& [path, line] : all) {
-      const auto now = there_.znodes.find(path);
-      if (now == there_.znodes.end())
-        create(line);
-      else if (wanted.contains(path))
-        update(line, now->second);
-    }
+  /// A subtree may be as large as the whole tree, so its znodes move into the plan and are never copied.
+  write_plan plan(write_request request) {
+    auto& all = request.wanted;
+    if (request.remove_below)
+      there_ = read_what_is_there(to_, *request.remove_below, [&](znode_line& now) { drop_equal_data(all, now); });
+    plan_removals(all);
+    add_parents(all, request.ancestors);
+    read_present(all);
+    plan_counters(all);
+    check_permissions(all);
     for (const auto& path : result_.removals) {
       const auto parent = all.find(std::string(tree::parent_of(path)));
       if (parent != all.end() && parent->second.expiry == container_owner &&
           !result_.early_acls.contains(parent->first))
         result_.late_removals.insert(path);
     }
+    while (!all.empty()) {
+      auto znode = all.extract(all.begin());
+      if (count_write(znode.mapped())) result_.writes.insert(result_.writes.end(), std::move(znode));
+    }
     result_.present = std::move(there_);
     return std::move(result_);
   }
 
  private:
+  bool is_wanted(const std::string& path) const { return !added_parents_.contains(path); }
+
+  void add_parents(znode_lines& all, const znode_lines& models) {
+    for (const auto& one : all)
+      for (auto above = std::string(tree::parent_of(one.first)); above.size() > 1 && !all.contains(above);
+           above = std::string(tree::parent_of(above))) {
+        const auto known = models.find(above);
+        all.emplace(above, known != models.end() ? known->second : znode_line{above, std::string(), {}});
+        added_parents_.insert(above);
+      }
+  }
+
+  static void drop_equal_data(znode_lines& all, znode_line& now) {
+    const auto wanted = all.find(now.path);
+    if (wanted == all.end() || wanted->second.data != now.data) return;
+    wanted->second.data.reset();
+    now.data.reset();
+  }
+
+  void read_present(znode_lines& all) {
+    constexpr std::size_t batch_bytes = std::size_t{4} << 20;
+    for (auto next = all.begin(); next != all.end();) {
+      auto first = next;
+      for (std::size_t bytes = 0; next != all.end() && bytes < batch_bytes; ++next) {
+        if (!there_.znodes.contains(next->first)) read_znode(to_, next->first, there_);
+        if (next->second.data) bytes += next->second.data->size();
+      }
+      to_.wait();
+      for (; first != next; ++first)
+        if (const auto now = there_.znodes.find(first->first); now != there_.znodes.end())
+          drop_equal_data(all, now->second);
+    }
+  }
+
   void plan_removals(const znode_lines& wanted) {
     for (auto znode = there_.znodes.rbegin(); znode != there_.znodes.rend(); ++znode) {
       if (znode->first == "/" || wanted.contains(znode->first)) continue;
@@ -80,15 +104,15 @@ class write_planner {
   }
 
   /// Finds the counters that would be too low after the creates, each of which counts one.
-  void plan_counters(const znode_lines& all, const znode_lines& wanted) {
+  void plan_counters(const znode_lines& all) {
     std::map<std::string, std::int32_t> needed;
     for (const auto& [path, line] : all) {
       const bool exists = there_.znodes.contains(path);
-      if (line.sequence > 0 && (!exists || wanted.contains(path))) needed[path] = line.sequence;
+      if (line.sequence > 0 && (!exists || is_wanted(path))) needed[path] = line.sequence;
       if (path == "/") continue;
       const std::string parent(tree::parent_of(path));
       if (!exists) ++new_children_[parent];
-      const auto after = wanted.contains(path) && all.contains(parent) ? sequence_after(path) : 0;
+      const auto after = is_wanted(path) && all.contains(parent) ? sequence_after(path) : 0;
       if (after != 0) needed[parent] = std::max(needed[parent], after);
     }
     for (const auto& [path, number] : needed) {
@@ -105,7 +129,7 @@ class write_planner {
   }
 
   /// A znode only ever has its present ACL or its wanted one, so one of the two must allow all the work on it.
-  void check_permissions(const znode_lines& all, const znode_lines& wanted) {
+  void check_permissions(const znode_lines& all) {
     for (const auto& parent : new_children_) needed_permissions_[parent.first] |= zk::perm::create;
     if (new_children_.contains("/") && !all.contains("/")) permissions_.require("/", zk::perm::create);
     for (const auto& [path, line] : all) {
@@ -114,7 +138,7 @@ class write_planner {
       const auto now = there_.znodes.find(path);
       if (now == there_.znodes.end())
         permissions_.require(path, line.acl, needed);
-      else if (wanted.contains(path))
+      else if (is_wanted(path))
         plan_update(line, now->second, needed);
       else
         permissions_.require(path, now->second.acl, needed);
@@ -144,23 +168,23 @@ class write_planner {
     return false;
   }
 
-  void create(const znode_line& line) {
-    ++result_.created;
-    result_.writes.emplace(line.path, line);
-  }
-
-  void update(const znode_line& line, const znode_line& now) {
-    if (now.data == line.data && !result_.changes_acl(line.path)) {
-      ++result_.same;
-      return;
+  /// False if the znode needs no write.
+  bool count_write(const znode_line& line) {
+    const auto now = there_.znodes.find(line.path);
+    if (now == there_.znodes.end()) {
+      ++result_.created;
+      return true;
     }
-    ++result_.changed;
-    result_.writes.emplace(line.path, line);
+    if (!is_wanted(line.path)) return false;
+    const bool differs = now->second.data != line.data || result_.changes_acl(line.path);
+    ++(differs ? result_.changed : result_.same);
+    return differs;
   }
 
   zkclient::znode_client& to_;
   zkclient::permission_check& permissions_;
   subtree there_;
+  std::set<std::string> added_parents_;  ///< are created if missing, but never changed
   std::map<std::string, std::int64_t> new_children_;
   std::map<std::string, std::int32_t> needed_permissions_;  ///< for a znode's children and its counter
   write_plan result_;
@@ -242,9 +266,8 @@ std::vector<std::string> write_plan::name_conflicts(zxid_t zxid) const {
   return paths;
 }
 
-write_plan plan_write(zkclient::znode_client& to, zkclient::permission_check& permissions,
-                      const write_request& request) {
-  auto plan = write_planner(to, permissions).plan(request);
+write_plan plan_write(zkclient::znode_client& to, zkclient::permission_check& permissions, write_request request) {
+  auto plan = write_planner(to, permissions).plan(std::move(request));
   // The plan leaves ephemeral znodes out, but a dry run must report those that are in the way.
   if (plan.present.ephemerals != 0) {
     require_free_names(plan, to);

@@ -13,6 +13,7 @@ struct write_request {
   std::optional<std::string> remove_below{};  ///< other znodes in this subtree are deleted, except ephemerals
 };
 
+/// Data that a znode has already is left out of both `present` and `writes`.
 struct write_plan {
   subtree present;                      ///< includes all that is overwritten or deleted
   znode_lines writes;                   ///< created, or overwritten if present
@@ -32,7 +33,7 @@ struct write_plan {
 };
 
 /// Changes nothing. Throws std::runtime_error if a znode is unreadable or a permission is missing.
-write_plan plan_write(zkclient::znode_client&, zkclient::permission_check&, const write_request&);
+write_plan plan_write(zkclient::znode_client&, zkclient::permission_check&, write_request);
 
 /// Throws std::runtime_error if a write fails, and before the first write if a znode that the plan changes has changed since.
 void execute(const write_plan&, zkclient::znode_client&);

@@ -97,7 +97,7 @@ subtrees::earlier_subtree find_earlier_subtree(const undelete_options& o) {
               << (found->first == found->last ? "" : ", beginning with " + moment_text(found->first, found->first_ms))
               << "\n";
   std::cout << o.path << " as of " << moment_text(*plan.earlier, plan.base) << ":\n";
-  subtrees::earlier_subtree earlier(plan.earlier->tree(), o.path);
+  subtrees::earlier_subtree earlier(plan.earlier->take_tree(), o.path);
   if (plan.undone) print_left_out(*plan.undone, earlier);
   return earlier;
 }
@@ -125,7 +125,7 @@ int undelete(undelete_options& o) {
   complete(o.place, o.ensemble);
   if (o.data.empty() && o.place.node && has_readable_log(o.place.node->data_dir)) o.data = o.place.node->data_dir;
   if (!o.data.empty()) take_free_process_id(o.data);
-  const auto earlier = find_earlier_subtree(o);
+  auto earlier = find_earlier_subtree(o);
   const subtrees::undelete_choices choices{!o.at.empty(), o.remove, o.overwrite};
   const auto server = o.ensemble.connection();
   const auto plan = plan_on(server, earlier.undelete_request(choices));
