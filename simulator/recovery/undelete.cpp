@@ -72,6 +72,10 @@ void recovery_operator::undelete() {
   };
   run("undelete", machine, command, [&](const std::string& error) {
     if (mentions(error, {"znodes in /zookeeper are not restored"})) return deleted.first.starts_with("/zookeeper/");
+    if (mentions(error, {"has lost znodes since"}))
+      return std::ranges::any_of(last_deletions(nodes_.watch().committed()), [&](const auto& later) {
+        return later.first.starts_with(deleted.first + "/") && later.second >= deleted.second;
+      });
     if (mentions(error, {"gap in the log archive"})) return saw_gap_;
     if (mentions(error, {"was not deleted since", "no backup reaches", "lacks transactions in between"}))
       return deleted.second <= backup::coverage_of(listing()).ranges.back().first;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "schema/expiring.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
 
@@ -13,23 +14,30 @@ void deletion_search::add(const log_record& record) {
   const auto session = transaction.getSession();
   const auto time_ms = transaction.getTimeMs();
   if (!first_record_ms_) first_record_ms_ = time_ms;
+  bool ends_session = false;
+  for (const auto change : transaction.getChanges()) ends_session = ends_session || change.isCloseSession();
   for (const auto change : transaction.getChanges()) {
     if (change.isCloseSession()) series_.erase(change.getCloseSession());
     const auto path = wire::view(change.getPath());
     const bool in_subtree = path.starts_with(path_) && (path.size() == path_.size() || path[path_.size()] == '/');
     if (!in_subtree || change.isCheck()) continue;
+    if (change.isCreate() && change.getCreate().getEphemeralOwner() != 0)
+      owners_[std::string(path)] = change.getCreate().getEphemeralOwner();
+    else if (change.isCreate())
+      owners_.erase(std::string(path));
     if (!change.isDelete()) {
       series_.erase(session);
       shared_ = {};
       continue;
     }
-    add_delete({std::string(path), record.zxid}, session, time_ms);
+    add_delete({std::string(path), record.zxid}, session, time_ms, ends_session);
   }
 }
 
-void deletion_search::add_delete(deleted_znode znode, session_id session, std::int64_t time_ms) {
+void deletion_search::add_delete(deleted_znode znode, session_id session, std::int64_t time_ms, bool ends_session) {
   const auto zxid = znode.zxid;
   const bool is_top = znode.path == path_;
+  const auto owner = owners_.extract(znode.path);
   next_.deletes.push_back(std::move(znode));
   if (next_.deletes.size() > max_listed_deletes) {
     next_.deletes.pop_front();
@@ -37,20 +45,29 @@ void deletion_search::add_delete(deleted_znode znode, session_id session, std::i
   }
   const auto continues = [&](const series& one) { return one.first != 0 && time_ms - one.last_ms <= longest_pause_ms; };
   const bool by_server = session == 0;
-  if (shared_.first == 0 || (!by_server && !continues(shared_))) shared_ = {zxid, time_ms, time_ms};
+  if (shared_.first == 0 || (!by_server && !continues(shared_))) shared_ = {zxid, time_ms, time_ms, counted_};
   auto& own = series_[session];
   if (by_server || !continues(own) || shared_.first < own.first) own = shared_;
   own.last_ms = time_ms;
   shared_.last_ms = time_ms;
-  if (!is_top) return;
+  const bool is_routine = ends_session || (!owner.empty() && (by_server || !expires(owner.mapped())));
+  if (!is_top && is_routine) return;
+  ++counted_;
+  next_.znodes = counted_ - own.counted_before;
+  next_.leaves_top = !is_top;
   next_.first = own.first;
   next_.first_ms = own.first_ms;
   next_.last = zxid;
   next_.last_ms = time_ms;
   next_.session = session;
+  if (!is_top) return;
   found_ = std::exchange(next_, {});
   series_.clear();
   shared_ = {};
+}
+
+std::optional<deletion> deletion_search::found_below() const {
+  return next_.leaves_top ? std::optional(next_) : std::nullopt;
 }
 
 bool deletion_search::is_conclusive() const {

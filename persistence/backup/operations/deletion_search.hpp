@@ -29,6 +29,8 @@ struct deletion {
   /// The last deletes in the subtree, oldest first, including those before `first`.
   std::deque<deleted_znode> deletes;
   std::size_t unlisted_deletes = 0;  ///< older than those
+  bool leaves_top = false;           ///< only znodes below the path were deleted
+  std::size_t znodes = 0;  ///< how many were deleted, without ephemeral and expired ones as far as the log shows
 };
 
 class deletion_search {
@@ -41,6 +43,8 @@ class deletion_search {
   /// In zxid order.
   void add(const log_record&);
   const std::optional<deletion>& found() const { return found_; }
+  /// The last series of deletes below the znode, if it is later than found(). Ephemeral and expired znodes make no such series.
+  std::optional<deletion> found_below() const;
   /// False if nothing was found, or if the series may have begun before the first record.
   bool is_conclusive() const;
 
@@ -49,14 +53,17 @@ class deletion_search {
     zxid_t first = 0;
     std::int64_t first_ms = 0;
     std::int64_t last_ms = 0;
+    std::size_t counted_before = 0;
   };
 
-  void add_delete(deleted_znode, session_id, std::int64_t time_ms);
+  void add_delete(deleted_znode, session_id, std::int64_t time_ms, bool ends_session);
 
   std::string path_;
   std::optional<std::int64_t> first_record_ms_;
-  std::map<session_id, series> series_;  ///< in progress
-  series shared_;                        ///< of all sessions together
+  std::map<session_id, series> series_;       ///< in progress
+  series shared_;                             ///< of all sessions together
+  std::map<std::string, session_id> owners_;  ///< of the ephemeral and expiring znodes in the subtree
+  std::size_t counted_ = 0;
   deletion next_;
   std::optional<deletion> found_;
 };

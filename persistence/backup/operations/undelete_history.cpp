@@ -4,6 +4,7 @@
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
+#include "cluster/tree/walk.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
@@ -37,6 +38,28 @@ void require_no_hidden_deletion(environment& env, const undelete_request& reques
   }
 }
 
+bool has_sequence_number(std::string_view path) {
+  constexpr std::size_t digits = 10;
+  return path.size() - path.find_last_not_of("0123456789") > digits;
+}
+
+/// Tells a recursive delete that has left its top from ordinary work, which deletes only some znodes or drains a queue.
+bool empties_subtree(const deletion& below, const tree::database& before, const std::string& top) {
+  std::size_t persistent = 0;
+  bool is_queue = true;
+  tree::walk(before, top, [&](const std::string& path, const tree::znode& node) {
+    if (path == top || tree::database::owner_of(node) != 0) return;
+    ++persistent;
+    is_queue = is_queue && has_sequence_number(path);
+  });
+  return !is_queue && below.znodes >= persistent;
+}
+
+std::string undo_hint(const deletion& one, const std::string& path) {
+  const auto what = one.leaves_top ? std::to_string(one.znodes) + " of the znodes below " + path : path + " itself";
+  return "--at=" + to_hex(one.first) + " undoes the deletion of " + what + " at " + utc_text(one.last_ms);
+}
+
 }  // namespace
 
 undelete_history::undelete_history(environment& env, undelete_request request)
@@ -64,13 +87,8 @@ void undelete_history::catch_up(running_ensemble& ensemble) {
 undelete_plan undelete_history::plan(const progress& told) {
   skip_backups_without_key();
   require_same_ensemble(own_.value());
-  auto when = request_.when;
-  if (when.zxid || when.time_ms) return state_at(when, told);
-  auto found = last_deletion(told);
-  when.zxid = found.first - 1;
-  auto planned = state_at(when, told);
-  planned.undone = std::move(found);
-  return planned;
+  const auto& when = request_.when;
+  return when.zxid || when.time_ms ? state_at(when, told) : undo_last_deletion(told);
 }
 
 /// Returns once the history reaches `needed`. Waits for `own` too if it can arrive, because it identifies the ensemble.
@@ -101,7 +119,7 @@ void undelete_history::skip_backups_without_key() {
   all_.bases.erase(all_.bases.begin(), last.base());
 }
 
-deletion undelete_history::last_deletion(const progress& told) const {
+deletion_search undelete_history::search_deletions(const progress& told) const {
   const inherited_log inherited(all_);
   auto starts = all_.bases;
   std::ranges::sort(starts, {}, &manifest::checkpoint);
@@ -115,15 +133,37 @@ deletion undelete_history::last_deletion(const progress& told) const {
     };
     for_each_record(store_, all_, starts[starts.size() - bases].checkpoint + 1, add);
     read_node_log(add);
-    if (!search.is_conclusive() && bases != all_.bases.size()) continue;
-    const auto& found = search.found();
-    require_no_gap_since(found.value_or(deletion{}));
-    require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
-    if (found) return *found;
-    throw std::runtime_error(request_.path + " was not deleted since " + utc_text(starts.front().checkpoint_ms) +
-                             ", where the repository begins; name the deleted znode itself, or a moment with --at" +
-                             other_series_hint(all_, {}));
+    if (search.is_conclusive() || bases == all_.bases.size()) return search;
   }
+}
+
+undelete_plan undelete_history::undo_last_deletion(const progress& told) const {
+  const auto& path = request_.path;
+  const auto search = search_deletions(told);
+  const auto& of_top = search.found();
+  const auto below = search.found_below();
+  const auto& last = below ? below : of_top;
+  require_no_gap_since(last.value_or(deletion{}));
+  require_no_hidden_deletion(env_, request_, all_, last ? last->last : 0);
+  if (last) {
+    auto when = request_.when;
+    when.zxid = last->first - 1;
+    auto planned = state_at(when, told);
+    planned.undone = last;
+    if (!below) return planned;
+    if (empties_subtree(*below, planned.earlier->tree(), path)) {
+      if (of_top) env_.warn("an earlier deletion is not undone; " + undo_hint(*of_top, path));
+      return planned;
+    }
+  }
+  if (of_top)
+    throw std::runtime_error(path +
+                             " was created again, and has lost znodes since; nothing was changed. Choose a moment:\n" +
+                             undo_hint(*below, path) + "\n" + undo_hint(*of_top, path));
+  const auto begins_ms = std::ranges::min_element(all_.bases, {}, &manifest::checkpoint)->checkpoint_ms;
+  throw std::runtime_error(path + " was not deleted since " + utc_text(begins_ms) +
+                           ", where the repository begins; name the deleted znode itself, or a moment with --at" +
+                           other_series_hint(all_, {}) + (below ? "\n" + undo_hint(*below, path) : ""));
 }
 
 undelete_plan undelete_history::state_at(const moment& when, const progress& told) const {

@@ -46,7 +46,8 @@ class undelete_history {
  private:
   void wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble);
   void skip_backups_without_key();
-  deletion last_deletion(const progress& told) const;
+  deletion_search search_deletions(const progress& told) const;
+  undelete_plan undo_last_deletion(const progress& told) const;
   undelete_plan state_at(const moment& when, const progress& told) const;
   void require_not_ahead_of(zxid_t committed) const;
   void require_same_ensemble(const own_transaction& own) const;
