@@ -85,7 +85,7 @@ void undelete_history::catch_up(running_ensemble& ensemble) {
 }
 
 undelete_plan undelete_history::plan(const progress& told) {
-  skip_backups_without_key();
+  if (const auto warning = store_.omit_backups_without_key(all_); !warning.empty()) env_.warn(warning);
   require_same_ensemble(own_.value());
   const auto& when = request_.when;
   return when.zxid || when.time_ms ? state_at(when, told) : undo_last_deletion(told);
@@ -108,15 +108,6 @@ void undelete_history::wait_for(zxid_t needed, const own_transaction& own, runni
                                                   " does not have the rest, so try another node's --data";
   if (!request_.when.allow_gap) throw archive_gap(what + "; " + advice);
   env_.warn(what);
-}
-
-/// A key that was lost, or backups from before encryption, must not block the use of the later backups.
-void undelete_history::skip_backups_without_key() {
-  const auto lacks_key = [&](const manifest& base) { return !store_.can_read(base); };
-  const auto last = std::find_if(all_.bases.rbegin(), all_.bases.rend(), lacks_key);
-  if (last == all_.bases.rend() || last == all_.bases.rbegin()) return;
-  env_.warn("the backups up to " + last->name + " are not used, because that backup needs " + key_text(last->key));
-  all_.bases.erase(all_.bases.begin(), last.base());
 }
 
 deletion_search undelete_history::search_deletions(const progress& told) const {

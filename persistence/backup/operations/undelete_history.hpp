@@ -45,7 +45,6 @@ class undelete_history {
 
  private:
   void wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble);
-  void skip_backups_without_key();
   deletion_search search_deletions(const progress& told) const;
   undelete_plan undo_last_deletion(const progress& told) const;
   undelete_plan state_at(const moment& when, const progress& told) const;

@@ -229,6 +229,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
       if (only_for_times) break;  // Nothing after this file could be restored.
       throw damaged_file(e.what() + hint_of(m, good));
     } catch (const unreadable_file& e) {
+      if (only_for_times && e.kind() == problem_kind::key_mismatch) break;
       throw unreadable_file(e.what() + hint_of(m, good), e.kind());
     } catch (const storage_error& e) {
       throw storage_error(e.what() + hint_of(m, good));

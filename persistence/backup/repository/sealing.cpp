@@ -155,8 +155,9 @@ struct opener::state {
     fill(sealed_magic.size());
     const bool is_sealed =
         std::string_view(waiting).substr(0, sealed_magic.find(' ')) == sealed_magic.substr(0, sealed_magic.find(' '));
-    if (!is_sealed && with)
-      throw std::runtime_error("the file is not encrypted; if you trust it, read it without a key");
+    if (!is_sealed && with && !with->allows_unencrypted())
+      throw std::runtime_error(
+          "the file is not encrypted; if you trust it, read it without a key, or with --allow-unencrypted");
     if (!is_sealed) return;
     if (!waiting.starts_with(sealed_magic))
       throw std::runtime_error("the file was encrypted by a newer release of Troupe; use that release, or a later one");

@@ -34,9 +34,13 @@ class secret {
   std::string id() const { return ids().front(); }
   key_ids ids() const;
   const std::vector<std::string>& keys() const { return keys_; }
+  /// Anybody who can write to the repository can forge an unencrypted file, so a reader with a key needs the operator's consent.
+  void allow_unencrypted() { allows_unencrypted_ = true; }
+  bool allows_unencrypted() const { return allows_unencrypted_; }
 
  private:
   std::vector<std::string> keys_;
+  bool allows_unencrypted_ = false;
 };
 
 class sealer {

@@ -450,6 +450,22 @@ log_piece store::merge(const std::vector<log_piece>& all) {
   return out;
 }
 
+bool store::can_read(const manifest& base) const {
+  if (base.key.empty()) return !secret_ || secret_->allows_unencrypted();
+  return secret_ && has_key(secret_->ids(), base.key);
+}
+
+std::string store::omit_backups_without_key(contents& all) const {
+  const auto last =
+      std::find_if(all.bases.rbegin(), all.bases.rend(), [this](const manifest& base) { return !can_read(base); });
+  if (last == all.bases.rend() || last == all.bases.rbegin()) return {};
+  auto warning = "the backups up to " + last->name + " and their log are left out, because that backup needs " +
+                 key_text(last->key);
+  if (last->key.empty()) warning += "; if you trust these unencrypted files, add --allow-unencrypted";
+  all.bases.erase(all.bases.begin(), last.base());
+  return warning;
+}
+
 saved_file store::open(const manifest& m) const {
   if (secret_ && !m.key.empty() && !can_read(m))
     throw unreadable_file(std::string(key_problem_prefix) + "the backup " + m.name + " is encrypted with the key " +

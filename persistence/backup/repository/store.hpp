@@ -136,7 +136,14 @@ class store {
                               std::int64_t period_ms = 0);
   /// Of the key that new files are encrypted with; empty: none.
   std::string key_id() const { return secret_ ? secret_->id() : ""; }
-  bool can_read(const manifest& base) const { return secret_ ? has_key(secret_->ids(), base.key) : base.key.empty(); }
+  bool can_read(const manifest&) const;
+  /// A store with a key then also reads the files from before encryption was enabled. It still encrypts what it writes.
+  void allow_unencrypted() {
+    if (secret_) secret_->allow_unencrypted();
+  }
+  /// Drops the newest base backup that cannot be read and all before it, so that they do not block the use of the later ones.
+  /// Returns a warning; empty if nothing was dropped.
+  std::string omit_backups_without_key(contents&) const;
 
  private:
   contents read_manifests(const std::vector<std::string>& names);

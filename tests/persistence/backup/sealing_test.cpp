@@ -60,7 +60,8 @@ TEST_CASE("a file that was changed, cut off or encrypted with another key is ref
   changed_id[16 + 24] ^= 1;
   CHECK_THROWS_WITH(opened(changed_id, secret(digits)), "the file was encrypted with another key, or is corrupted");
   CHECK_THROWS_WITH(opened(file, {}), "the file is encrypted; name its key: --key-file=FILE");
-  CHECK_THROWS_WITH(opened(plain, secret(digits)), "the file is not encrypted; if you trust it, read it without a key");
+  CHECK_THROWS_WITH(opened(plain, secret(digits)),
+                    "the file is not encrypted; if you trust it, read it without a key, or with --allow-unencrypted");
   CHECK(opened(plain, {}) == plain);
 }
 

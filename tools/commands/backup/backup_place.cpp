@@ -65,7 +65,7 @@ void add_repository_options(CLI::App& command, backup_place& to, const std::stri
   add("--get", to.config.get, "a shell command that copies the repository file %f to the local file %p");
   add("--list", to.config.list, "a shell command that prints the names of all repository files, one per line");
   add("--remove", to.config.remove, "a shell command that deletes the repository file %f");
-  add_access_options(command, to.config);
+  add_access_options(command, to);
 }
 
 }  // namespace
@@ -81,9 +81,12 @@ void add_place_options(CLI::App& command, backup_place& to, ensemble_options& en
   ensemble.add_to(command);
 }
 
-void add_access_options(CLI::App& command, backup_config& to) {
+void add_access_options(CLI::App& command, backup_place& place) {
+  auto& to = place.config;
   command.add_option("--key-file", to.key_file, "the key of encrypted backups: `openssl rand -hex 32` makes one")
       ->type_name("FILE");
+  command.add_flag("--allow-unencrypted", place.allow_unencrypted,
+                   "with a key: also reads the files from before encryption");
   command.add_option("--s3-endpoint", to.s3_endpoint, "the URL of the S3 service (AWS_ENDPOINT_URL, or Amazon S3)")
       ->type_name("URL");
   command.add_option("--s3-region", to.s3_region, "the region of the bucket (AWS_REGION, or us-east-1)")
@@ -142,7 +145,9 @@ void complete(backup_place& place, ensemble_options& ensemble) {
 backup::store open_store(const backup_place& place, bool read_only) {
   check_s3_options(place.config);
   try {
-    return backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
+    auto opened = backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
+    if (place.allow_unencrypted) opened.allow_unencrypted();
+    return opened;
   } catch (const std::invalid_argument& e) {
     throw usage_error(e.what());
   }

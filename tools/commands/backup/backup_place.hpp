@@ -18,6 +18,7 @@ struct backup_place {
   node_source source;
   std::optional<node_config> node;  ///< what that file says
   backup_config config;
+  bool allow_unencrypted = false;
 
   bool is_named() const { return !source.empty() || config.on(); }
   std::filesystem::path configured_data() const { return node ? node->data_dir : std::filesystem::path(); }
@@ -28,7 +29,7 @@ void add_place_options(CLI::App&, backup_place&, const std::string& alias = {});
 /// The same for a command that also names an ensemble. It calls ensemble_options::add_to.
 void add_place_options(CLI::App&, backup_place&, ensemble_options&, const std::string& alias = {});
 /// Adds --key-file and the options of S3. They override a configuration file.
-void add_access_options(CLI::App&, backup_config&);
+void add_access_options(CLI::App&, backup_place&);
 
 /// Reads the configuration file, if one is named. Throws usage_error.
 void complete(backup_place&);

@@ -67,16 +67,6 @@ void omit_marked_files(backup::contents& all) {
   all = std::move(intact);
 }
 
-/// Backups from before encryption, or with a lost key, must not hide the later log until retention removes them.
-void omit_backups_without_key(const backup::store& from, backup::contents& all) {
-  const auto lacks_key = [&](const backup::manifest& base) { return !from.can_read(base); };
-  const auto last = std::find_if(all.bases.rbegin(), all.bases.rend(), lacks_key);
-  if (last == all.bases.rend() || last == all.bases.rbegin()) return;
-  complain("the backups up to " + last->name + " and their log are left out, because that backup needs " +
-           backup::key_text(last->key));
-  all.bases.erase(all.bases.begin(), last.base());
-}
-
 }  // namespace
 
 std::unique_ptr<tree::database> kept_history::tree_at(std::optional<zxid_t> zxid) const {
@@ -99,7 +89,7 @@ void kept_history::for_each_record(zxid_t first, const std::function<bool(const 
     auto from = store_at(*this);
     auto all = backups_in(path, from);
     omit_marked_files(all);
-    omit_backups_without_key(from, all);
+    if (const auto warning = from.omit_backups_without_key(all); !warning.empty()) complain(warning);
     command_environment env(repository, from);
     backup::warn_of_gaps(env, all, first);
     return backup::for_each_record(from, all, first, f);

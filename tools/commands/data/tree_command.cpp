@@ -117,7 +117,7 @@ run_command add_diff(CLI::App& app) {
       ->required();
   command->add_option("after", options->after, "the data to compare with, in the same form")->required();
   add_path_option(*command, options->path, "only this znode and its descendants");
-  add_access_options(*command, options->access.config);
+  add_access_options(*command, options->access);
   return [options] { return diff_command(*options); };
 }
 
