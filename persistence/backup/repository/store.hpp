@@ -127,6 +127,7 @@ class store {
   /// For a caller whose listing has the file.
   std::optional<proof> read_proof() const;
   void keep_proof(const proof&);
+  void share_with_node(const std::filesystem::path& data) { target_->share_with_node(data); }
   protection_verdict test_protection() { return target_->test_protection(); }
 
   /// Removes all base backups but the newest `keep` and, beside them, those younger than so long; and the log that only they

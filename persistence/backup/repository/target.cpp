@@ -60,6 +60,7 @@ class directory_target : public target {
 
   void put(const fs::path& made, const std::string& name) override {
     const auto to = directory_ / name;
+    share_with_nodes(made, name);
     if (::rename(made.c_str(), to.c_str()) != 0) {
       if (errno != EXDEV) fail_file(to, "write", errno);
       if (parse_log_name(name))
@@ -67,8 +68,8 @@ class directory_target : public target {
       else
         copy_durably(made, to);
       fs::remove(made);
+      share_with_nodes(to, name);
     }
-    give_to_owner(to);
     persistence::sync_directory(directory_);
   }
 
@@ -103,16 +104,36 @@ class directory_target : public target {
 
   std::string place(const std::string& name) const override { return (directory_ / name).string(); }
 
+  void share_with_node(const fs::path& data) override { node_data_ = data; }
+
  private:
-  /// What root puts by hand, the nodes have to read. A file system that has no owners keeps it from nobody.
-  void give_to_owner(const fs::path& file) const {
-    struct stat st {};
-    if (::geteuid() != 0 || ::stat(directory_.c_str(), &st) != 0) return;
-    [[maybe_unused]] const int ignored = ::lchown(file.c_str(), st.st_uid, st.st_gid);
+  static uid_t user_of(const fs::path& file) {
+    struct stat found {};
+    return ::stat(file.c_str(), &found) == 0 ? found.st_uid : 0;
+  }
+
+  /// The nodes must be able to read what root puts by hand. They write to the directory as its owner, as members of its group, or
+  /// because an ACL or its mode lets them. Failures are ignored, because some file systems have no owners or modes.
+  void share_with_nodes(const fs::path& file, const std::string& name) const {
+    struct stat parent {};
+    if (::geteuid() != 0 || ::stat(directory_.c_str(), &parent) != 0) return;
+    // Other users can replace the file by a link.
+    const unique_fd fd(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!fd) return;
+    const bool has_znodes = name.ends_with(".backup") || name.ends_with(".log");
+    auto user = parent.st_uid != 0 ? parent.st_uid : user_of(node_data_);
+    if (user == 0 && !has_znodes) user = user_of(directory_ / name);
+    mode_t mode = S_IRUSR | S_IWUSR;
+    if ((parent.st_mode & S_IWGRP) != 0) mode |= S_IRGRP;
+    if ((parent.st_mode & S_IWOTH) != 0 && !has_znodes) mode |= S_IROTH;
+    [[maybe_unused]] const int ignored = ::fchown(fd.get(), user, parent.st_gid);
+    struct stat given {};
+    if (::fstat(fd.get(), &given) == 0 && given.st_gid == parent.st_gid) ::fchmod(fd.get(), mode);
   }
 
   fs::path directory_;
   private_directory scratch_;
+  fs::path node_data_;
 };
 
 }  // namespace

@@ -50,6 +50,8 @@ class target {
   virtual std::string retention_warning() const { return {}; }
   /// Writes a small file, and asks how it is stored. Does not throw.
   virtual protection_verdict test_protection() { return {}; }
+  /// Names the data directory of a node that must be able to read what this process puts.
+  virtual void share_with_node(const std::filesystem::path& /*data*/) {}
   virtual std::string place(const std::string& name) const = 0;  ///< for messages
 };
 
@@ -89,7 +91,7 @@ std::filesystem::path scratch_directory(const target_options& options);
 /// True for the names of base backups, manifests, log files and the proof.
 bool is_repository_file(std::string_view name);
 
-/// A directory, which must be there. What root puts there belongs to its owner.
+/// A directory, which must be there. What root puts there stays readable for the nodes.
 std::unique_ptr<target> open_directory(const target_options&);
 
 /// Each command is run by /bin/sh: %f is a file's name, %p the path of a local file, relative to the directory that the

@@ -135,6 +135,7 @@ int take_now(backup_options& o) {
   }
   if (failed) persistence::fail_file(o.place.config.to, "create", failed.value());
   auto to = open_store(opened, o.dry_run);
+  to.share_with_node(data);
   command_environment env(o.place, to);
   backup::manual_backup operation(env, {data, o.take_over, o.new_key});
   const auto& plan = operation.plan();

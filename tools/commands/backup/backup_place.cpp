@@ -147,6 +147,7 @@ backup::store open_store(const backup_place& place, bool read_only) {
   try {
     auto opened = backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
     if (place.allow_unencrypted) opened.allow_unencrypted();
+    opened.share_with_node(place.configured_data());
     return opened;
   } catch (const std::invalid_argument& e) {
     throw usage_error(e.what());
