@@ -39,7 +39,8 @@ void retain_bases_after_gaps(const contents& all, std::vector<manifest>& expired
   }
 }
 
-/// A backup that was corrupted since its last restore test has no mark, and must not drive out the last intact one.
+}  // namespace
+
 void require_intact_survivor(const store& repository, const contents& all, const std::vector<manifest>& expired) {
   std::string problem;
   for (auto base = all.bases.rbegin(); base != all.bases.rend(); ++base) {
@@ -56,8 +57,6 @@ void require_intact_survivor(const store& repository, const contents& all, const
   throw damaged_file("every backup that would be retained is corrupted: " + problem +
                      ". Nothing was removed; run `troupe backup verify --all`, and take a new backup");
 }
-
-}  // namespace
 
 retention override_retention(retention configured, std::size_t keep, std::optional<std::int64_t> younger_than_ms) {
   if (keep != 0) {

@@ -44,7 +44,15 @@ contents base_backup::list_own_repository(store& repository) const {
 }
 
 bool pruning::step(task_host& host) {
-  for (const auto& old : host.repository().prune(rule_.keep, rule_.younger_than_ms, host.now_ms(), rule_.period_ms))
+  auto& repository = host.repository();
+  const auto& rule = request_.rule;
+  if (request_.checks_survivor) {
+    const auto all = repository.list();
+    if (all.bases.empty()) return true;
+    if (request_.downloads) require_disk_space(host, all.bases.back().bytes, "checking the retained backup");
+    require_intact_survivor(repository, all, expired_bases(all, rule, host.now_ms()));
+  }
+  for (const auto& old : repository.prune(rule.keep, rule.younger_than_ms, host.now_ms(), rule.period_ms))
     log(severity::info, "removed the backup " + old.name);
   return true;
 }

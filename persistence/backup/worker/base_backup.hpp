@@ -43,12 +43,18 @@ class base_backup final : public task {
 /// Applies the retention rule.
 class pruning final : public task {
  public:
-  explicit pruning(const retention& rule) : rule_(rule) {}
+  struct request {
+    retention rule;
+    bool checks_survivor = false;  ///< no base backup was taken just now, so a retained one must prove intact
+    bool downloads = false;        ///< as in restore_test::request
+  };
+
+  explicit pruning(const request& wanted) : request_(wanted) {}
 
  private:
   bool step(task_host&) override;
 
-  retention rule_;
+  request request_;
 };
 
 }  // namespace troupe::backup

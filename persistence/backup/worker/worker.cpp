@@ -129,6 +129,18 @@ void worker::schedule_work() {
   if (now().now_ms - now().log_ms >= every_ms) start_archiving();
 }
 
+/// Retention normally follows a base backup, for which a full repository has no room. So it is also reviewed at the start, when its
+/// rule may have changed, and after failures. Each backup gets one such attempt, because the repository may forbid removals.
+void worker::schedule_overdue_pruning() {
+  if (!may_write() || pruning_wanted_ || now().damaged || ledger_.state().base_name.empty()) return;
+  if (last_expired_ && problem_.text.empty()) return;
+  const auto expired = expired_bases(ledger_.listing(), retention_rule(), now().now_ms);
+  const auto newest = expired.empty() ? "" : expired.back().name;
+  pruning_is_overdue_ = !expired.empty() && last_expired_ != newest;
+  pruning_wanted_ = pruning_is_overdue_;
+  last_expired_ = newest;
+}
+
 /// Other nodes may be writing the same files, so only a listing check proves that the log is archived.
 void worker::schedule_last_log() {
   constexpr std::uint32_t max_failures = 3;
@@ -171,7 +183,7 @@ void worker::start_background(step next) {
   background_begun_at_ = now().committed;
   closes_gap_ = now().base_wanted;
   if (std::exchange(pruning_wanted_, false)) {
-    running.emplace(pruning({settings_.keep, settings_.keep_for_ms, settings_.when.period_ms()}));
+    running.emplace(pruning({retention_rule(), std::exchange(pruning_is_overdue_, false), settings_.downloads}));
   } else if (next == step::base) {
     running.emplace(base_backup({node_, id, now().committed, ledger_.listing(), ledger_.writer(), now().damaged}));
     ledger_.on_base_begun();
@@ -253,6 +265,7 @@ void worker::on_ended(const listing_check& check) {
     // A gap that stays open for lack of space must not hide its cause.
     if (problem_.kind != problem_kind::disk_space) note_problem({problem_kind::damaged_backup, loss});
   }
+  if (result.can_read_newest) schedule_overdue_pruning();
 }
 
 void worker::on_ended(const log_archiving& archiving) {

@@ -71,6 +71,9 @@ class worker {
   bool is_idle() const;
   bool may_write() const { return !order_.observe_only && !order_.node_stopped; }
 
+  retention retention_rule() const { return {settings_.keep, settings_.keep_for_ms, settings_.when.period_ms()}; }
+
+  void schedule_overdue_pruning();
   void schedule_work();
   void schedule_last_log();
   void schedule_lease();
@@ -101,6 +104,8 @@ class worker {
   bool just_listed_ = false;  ///< no other task has started since
   bool listing_wanted_ = false;
   bool pruning_wanted_ = false;
+  bool pruning_is_overdue_ = false;          ///< it does not follow a base backup
+  std::optional<std::string> last_expired_;  ///< the newest expired backup when retention was last reviewed
   bool holds_lease_ = false;
   bool ended_ = false;
   std::vector<log_piece> unmerged_;  ///< consecutive

@@ -19,6 +19,23 @@ TEST_CASE_FIXTURE(kept_node, "a dry run of pruning names the backup that pruning
   CHECK(kept.list().bases.size() == 1);
 }
 
+TEST_CASE_FIXTURE(kept_node, "a lower keep frees a repository that accepts no file") {
+  fill_store();
+  const auto newest = kept.take(data.path, last(), now_ms += settings.when.every_ms);
+  settings.keep = 1;
+  auto full = by_commands("exit 1; ", "");
+  driven_worker restarted(full, data.path, settings, around);
+  SUBCASE("if the retained backup is intact") {
+    restarted.work(last());
+    CHECK(kept.list().bases.size() == 1);
+  }
+  SUBCASE("but not at the cost of the last intact backup") {
+    cut_off(newest.file_name());
+    CHECK_THROWS_WITH(restarted.work(last()), doctest::Contains("Nothing was removed"));
+    CHECK(kept.list().bases.size() == 2);
+  }
+}
+
 TEST_CASE("an expired base backup stays while the retained log after a gap needs it") {
   contents all;
   for (const zxid_t last : {10, 20, 30, 40}) {
