@@ -60,7 +60,9 @@ caf::behavior backup_actor::make_behavior() {
 void backup_actor::on_progress(const msg::progress& now) {
   read_reports();
   read_keys();
+  probe_.advance(coordinator_.repository_to_probe(), env_.monotonic_ms());
   backup::node_progress node;
+  node.probe_failed = probe_.has_failed();
   node.serving = now.role != commit::role::looking;
   node.leading = now.role == commit::role::leading;
   node.standalone = now.standalone;

@@ -1,14 +1,15 @@
 #pragma once
 /// The backup actor: the shell around backup::coordinator. It runs on its own thread, on every node that has the key `backup`.
 ///
-/// Owns    the coordinator, the file DATA-DIR/archive, and the backup process while this node has the assignment
+/// Owns    the coordinator, the file DATA-DIR/archive, the repository probe, and the backup process while this node has the assignment
 /// It exits with the node. The backup process exits when its standard input ends.
-/// Invariants: at most one backup process exists, because it owns DATA-DIR/spool.
+/// Invariants: at most one backup process works, because it empties DATA-DIR/spool.
 
 #include <optional>
 
 #include "actors/admin/backup_stats.hpp"
 #include "actors/backup/backup_process.hpp"
+#include "actors/backup/repository_probe.hpp"
 #include "actors/config/configuration.hpp"
 #include "actors/environment.hpp"
 #include "actors/io/rate_limit.hpp"
@@ -43,6 +44,7 @@ class backup_actor : public isolated_actor<backup_inbox, backup_recipients> {
   const environment& env_;
   backup_stats& stats_;
   backup::coordinator coordinator_;
+  repository_probe probe_{config_};
   std::optional<backup_process> process_;
   backup::assignment process_job_;  ///< for which the process was last started
   std::optional<backup::key_ids> keys_;

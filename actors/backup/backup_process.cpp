@@ -38,12 +38,14 @@ pipe_ends open_pipe() {
 
 }  // namespace
 
-backup_process::backup_process(const node_config& config) {
+backup_process::backup_process(const node_config& config, purpose wanted) {
+  auto arguments = backup_process_arguments(config);
+  if (wanted == purpose::probe) arguments.emplace_back("--probe");
   auto input = open_pipe();
   auto output = open_pipe();
   // /proc/self/exe is this release even after an upgrade has replaced the file.
   id_ = spawn_process({.program = bundle_directory().empty() ? "/proc/self/exe" : own_program().string(),
-                       .arguments = backup_process_arguments(config),
+                       .arguments = std::move(arguments),
                        .input = input.read.get(),
                        .output = output.write.get(),
                        .isolate = spawn_options::isolation::process_group,

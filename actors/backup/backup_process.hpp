@@ -16,8 +16,10 @@ namespace troupe::actors {
 
 class backup_process {
  public:
+  enum class purpose : std::uint8_t { work, probe };
+
   /// Throws std::system_error if the process cannot be started.
-  explicit backup_process(const node_config&);
+  explicit backup_process(const node_config&, purpose = purpose::work);
 
   /// The order is dropped if the pipe is full. The next one says the same or more.
   void send(const backup::work_order&);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <condition_variable>
 #include <csignal>
@@ -20,6 +21,7 @@
 #include "persistence/backup/repository/pacing.hpp"
 #include "persistence/backup/worker/worker.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/store/file_io.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::backup_service {
@@ -266,10 +268,47 @@ std::optional<backup::work_order> read_order(frame_buffer& frames) {
   return std::nullopt;
 }
 
+/// A disk that hangs must not keep the process.
+void exit_after_timeout() {
+  std::thread([] {
+    std::this_thread::sleep_for(exit_timeout);
+    std::_Exit(0);
+  }).detach();
+}
+
+/// Empty if there is none. Reads one small file, and writes nothing to the repository.
+std::string access_problem(const options& o, std::uint64_t repository_id, const std::stop_token& stop) try {
+  const auto scratch = o.data / "spool";
+  const bool is_directory = !o.config.to.empty() && !o.config.in_s3();
+  if (!is_directory) std::filesystem::create_directory(scratch);
+  const backup::store repository(open_repository_files(
+                                     o.config, scratch, [&] { return stop.stop_requested(); }, true),
+                                 {});
+  backup::require_repository_id(repository, repository_id);
+  if (is_directory && ::access(o.config.to.c_str(), R_OK | W_OK) != 0)
+    persistence::fail_file(o.config.to, "write", errno);
+  return {};
+} catch (const backup::repository_changed&) {
+  return "the configured location has another repository than the ensemble uses";
+} catch (const std::exception& e) {
+  return e.what();
+}
+
+void probe(const options& o, std::uint64_t repository_id, frame_buffer& frames) {
+  const std::jthread check([&](const std::stop_token& stop) {
+    const backup::archive_state found{.problem = access_problem(o, repository_id, stop)};
+    write_frame(STDOUT_FILENO, backup::encode(backup::report(found)));
+  });
+  while (read_order(frames)) {
+  }
+  exit_after_timeout();
+}
+
 void serve(const options& o) {
   frame_buffer frames;
   auto order = read_order(frames);
   if (!order) return;
+  if (o.probe) return probe(o, order->known.repository_id, frames);
   const auto last_committed = order->node_stopped ? backup::node_log(o.data).last_committed(order->committed) : 0;
   if (!order->node_stopped) lower_priority();
   std::error_code ignored;
@@ -279,11 +318,7 @@ void serve(const options& o) {
     if (order->node_stopped) order->committed = last_committed;
     if (!lanes.on_order(*order)) break;
   }
-  // A disk that hangs must not keep the process.
-  std::thread([] {
-    std::this_thread::sleep_for(exit_timeout);
-    std::_Exit(0);
-  }).detach();
+  exit_after_timeout();
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ struct options {
   std::filesystem::path data;       ///< the node's data directory
   std::uint64_t reserve_bytes = 0;  ///< the node refuses writes with less free disk space
   std::uint64_t memory_bytes = 0;   ///< that the node and this process may use together; 0: no limit is known
+  bool probe = false;               ///< only reports whether the repository of the first order is within reach
 };
 
 /// Exits the process when standard input ends.

@@ -119,6 +119,13 @@ work_order coordinator::order() const {
   return order;
 }
 
+std::uint64_t coordinator::repository_to_probe() const {
+  const auto& state = record_.state;
+  const bool works_elsewhere =
+      assigned_.worker != 0 && assigned_.worker != settings_.self && !state.unavailable && state.problem.empty();
+  return works_elsewhere ? state.repository_id : 0;
+}
+
 status coordinator::current_status(std::int64_t now_ms) const {
   status now;
   now.archive = record_.state;
@@ -133,6 +140,9 @@ status coordinator::current_status(std::int64_t now_ms) const {
   if (const auto problem = key_problem(now_ms); !problem.empty()) {
     now.archive.problem = std::string(key_problem_prefix) + problem;
     now.archive.cause = problem_kind::key_mismatch;
+  } else if (node_.probe_failed && repository_to_probe() != 0) {
+    now.archive.problem = "node " + std::to_string(settings_.self) + " cannot reach the backup repository";
+    now.archive.cause = problem_kind::unreachable_here;
   }
   now.healthy = now.worker != 0 && !worker_is_silent(now_ms) && !now.late && now.archive.restorable() &&
                 now.archive.failed_verifications == 0 && now.archive.problem.empty();

@@ -44,6 +44,7 @@ struct node_progress {
   key_ids keys{""};         ///< empty: the key file cannot be read
   tree::tree_sum digest{};  ///< as in work_order
   bool long_lease = false;
+  bool probe_failed = false;  ///< the node cannot reach coordinator::repository_to_probe
 };
 
 struct clock_reading {
@@ -73,6 +74,8 @@ class coordinator {
   /// The assignment that this node carries out. The caller runs one backup process per job.
   std::optional<assignment> job() const;
   work_order order() const;
+  /// The id of the repository that another node uses with success, and that this node should be able to reach too; 0: none.
+  std::uint64_t repository_to_probe() const;
   status current_status(std::int64_t now_ms) const;
   /// The node should retain the transaction log after this zxid, so that it can take over without a gap. 0: not known.
   zxid_t log_needed_after() const { return record_.state.log_end; }

@@ -60,6 +60,19 @@ std::optional<finding> mismatched_keys(const ensemble_view& view) {
   return std::nullopt;
 }
 
+/// The work moves away from such nodes, so the backups look healthy until the last node with access stops.
+void add_nodes_without_access(const ensemble_view& view, std::vector<finding>& out) {
+  for (const auto& node : view.nodes) {
+    if (!node.report || !node.report->backups) continue;
+    const auto& archive = node.report->backups->archive;
+    if (archive.cause != backup::problem_kind::unreachable_here) continue;
+    finding found{"backup-unreachable", severity::warning, node.id,
+                  archive.problem + ", so it could not take over the backups"};
+    found.remedies.push_back(remedy_for(archive.cause, node.id, node_commands(view, node.id)));
+    out.push_back(std::move(found));
+  }
+}
+
 /// Nothing while the backups are current, and also before the first one is due.
 std::optional<finding> backup_failure(const backup::status& state, node_id id, const node_commands& node) {
   const auto& archive = state.archive;
@@ -143,6 +156,7 @@ void diagnose_backups(const ensemble_view& view, std::vector<finding>& out) {
   const auto id = backup_node(view, *state);
   const node_commands node(view, id);
   if (auto found = mismatched_keys(view)) out.push_back(std::move(*found));
+  add_nodes_without_access(view, out);
   // Without a leader no node tries again, so a repair of the repository would not end these findings.
   const auto add = [&](finding found) {
     if (!view.is_serving() && !view.is_mirroring())

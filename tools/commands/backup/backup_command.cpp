@@ -261,6 +261,7 @@ CLI::App* add_service(CLI::App& app, backup_service::options& to) {
   command->add_option("--data", to.data)->required();
   command->add_option("--memory", to.memory_bytes);
   command->add_option("--reserve", to.reserve_bytes);
+  command->add_flag("--probe", to.probe);
   command
       ->add_option_function<std::string>("--backup", [&to](const std::string& map) { to.config = parse_backup(map); })
       ->envname("TROUPE_BACKUP")  // Repository commands may contain tokens, which must not show in `ps`.
