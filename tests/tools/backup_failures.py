@@ -12,7 +12,7 @@ import unittest
 from kazoo.client import KazooClient
 
 import harness
-from status_reads import wait_for_status
+from status_reads import wait_for_finding, wait_for_status
 
 SOURCE = os.environ.get("TROUPE_SOURCE", harness.SOURCE)
 LONG_WAIT = {"deadline_s": 90, "pause_s": 0.1}
@@ -119,6 +119,23 @@ class LostWorker(ScheduledBackups):
         self.wait_for_metric("backup_archived_zxid", others, at_least=zxid)
         self.wait_for_metric("backup_lag", others, equal=0)
         self.wait_for_metric("backup_healthy", others, equal=1)
+
+
+class MissingMounts(ScheduledBackups):
+    def test_nodes_that_could_not_take_over_are_findings(self):
+        self.start(3)
+        self.wait_for_metric("backup_healthy", (1, 2, 3), equal=1)
+        self.ensemble.down()
+        mount = self.dir / "mount"
+        for node in 2, 3:
+            self.ensemble.configure(node, {"backup": f'{{to = "{mount}", log-every = 200ms}}'})
+        self.ensemble.up()
+        place = f"--dir={self.ensemble.directory}"
+        for node in 2, 3:
+            wait_for_finding(place, "backup-unreachable", node=node)
+        self.assertNotEqual(harness.run("status", "--strict", place)[0], 0)
+        mount.symlink_to(self.repository)
+        self.wait_for_metric("backup_healthy", (1, 2, 3), equal=1)
 
 
 class DamagedRepository(ScheduledBackups):

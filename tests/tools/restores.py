@@ -176,6 +176,26 @@ class Archive(OneNode):
         self.write_archived(b"fourth")
         self.assertIn('"fourth"', self.output_of("log", f"--repository={self.store}"))
 
+    def test_a_moment_before_encryption_is_restored_and_undeleted(self):
+        earlier = self.write_archived(b"plain")[0]
+        harness.wait_until(lambda: time.time() * 1000 > earlier.mtime + 1, "a later millisecond")
+        self.client.delete("/a")
+        self.stop()
+        key = self.write("a" * 64, "key")
+        self.node.configure(1, {"backup": f'{{to = "{self.store}", key-file = "{key}", {self.policy}}}'})
+        self.node.up()
+        self.node.server_log().wait_until(lambda text: text.count("backup: base backup") == 2, "an encrypted base backup")
+        self.client = self.connect()
+        self.node.wait_for_metric(1, "backup_archived_zxid", at_least=self.client.set("/", b"").mzxid)
+        restore = ("restore", f"--into={self.dir}/new", f"--to-time={time_text(earlier.mtime)}", "--dry-run", f"--from={self.store}")
+        self.assert_fails((*restore, f"--key-file={key}"), "--allow-unencrypted")
+        for more in (), (f"--key-file={key}", "--allow-unencrypted"):
+            self.assertIn(f"as of {earlier.mzxid:#x}", self.output_of(*restore, *more))
+        undelete = ("undelete", "/a", f"--config-file={self.node.path(1, 'node.conf')}")
+        self.assert_fails(undelete, "--allow-unencrypted")
+        self.output_of(*undelete, "--allow-unencrypted")
+        self.assertEqual(self.client.get("/a")[0], b"plain")
+
     def test_undelete_waits_for_the_archive_where_it_has_no_log_of_a_node(self):
         self.client.delete("/a")
         self.output_of("undelete", "/a", f"--repository={self.store}", *self.server)
@@ -240,6 +260,28 @@ class Undelete(OneNode):
         self.assertEqual(self.client.get(job)[0], b"new")
         self.output_of(*self.undelete, "/jobs", "--overwrite")
         self.assertEqual(self.client.get(job)[0], b"old")
+
+    def redeploy(self):
+        for value in b"old", b"new":
+            self.client.delete("/app", recursive=True)
+            for name in "ab":
+                self.client.create(f"/app/{name}", value, makepath=True)
+
+    def test_a_recursive_delete_that_leaves_its_top_is_undone_and_not_an_earlier_deployment(self):
+        self.redeploy()
+        for name in "ab":
+            self.client.delete(f"/app/{name}")
+        self.client.delete(self.client.create("/app/lock", ephemeral=True))
+        self.assertIn("/app was emptied", self.output_of(*self.undelete, "/app"))
+        self.assertEqual([self.client.get(f"/app/{name}")[0] for name in "ab"], [b"new", b"new"])
+
+    def test_the_operator_chooses_between_a_partial_delete_and_an_earlier_deployment(self):
+        self.redeploy()
+        self.client.delete("/app/a")
+        at = f"--at={self.client.exists('/app').pzxid:#x}"
+        self.assert_fails((*self.undelete, "/app", "--overwrite"), f"{at} undoes the deletion of 1 of", "of /app itself")
+        self.output_of(*self.undelete, "/app", at)
+        self.assertEqual(self.client.get("/app/a")[0], b"new")
 
     def test_a_bad_write_is_reverted_by_its_zxid_or_its_time(self):
         def write_badly():
@@ -469,6 +511,24 @@ class Repositories(OneNode):
         self.back_up()
         self.assertEqual([file.exists() for file in files], [True, True])
         self.assertEqual(list(self.dir.rglob(".troupe-tmp-*")), [])
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root gives files away")
+    def test_the_service_user_can_read_what_root_writes(self):
+        self.stop()
+        self.dir.chmod(0o755)
+        for mode, group, data_owner in (0o2770, 4321, 0), (0o770, 4321, 0), (0o777, 0, 4321):
+            with self.subTest(mode=oct(mode)):
+                self.store = self.dir / oct(mode)
+                self.store.mkdir()
+                os.chown(self.store, 0, group)
+                self.store.chmod(mode)
+                os.chown(self.data, data_owner, data_owner)
+                self.output_of("backup", "init", f"--to={self.store}")
+                base = self.store / f"{self.back_up()}.backup"
+                self.output_of("backup", "verify", f"--to={self.store}")
+                for user, files, code in (4321, self.store.iterdir(), 0), (4322, [base], 1):
+                    done = subprocess.run(["cat", *files], user=user, group=user, extra_groups=[], capture_output=True)
+                    self.assertEqual(done.returncode, code, done.stderr)
 
     def test_writes_during_a_backup_are_not_taken_for_corruption(self):
         done = threading.Event()
