@@ -124,13 +124,13 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
     for (const auto& one : all.list())
       if (data_.parent.id == 0 && one.history.id != 0) data_.parent = one.history;
-    rebuilt_ = all.rebuild(told);
-    describe_tree(data_, *rebuilt_.tree, rebuilt_.time_ms);
-    data_.notes = rebuilt_.notes;
-    data_.lost_from = rebuilt_.lost_from;
-    data_.rows = [this](persistence::state_store& to, const progress& written) {
-      auto made = rebuilt_.tree ? std::exchange(rebuilt_, {}) : survivors_->rebuild();
-      survivors_->write(made, to, written);
+    *rebuilt_ = all.rebuild(told);
+    describe_tree(data_, *rebuilt_->tree, rebuilt_->time_ms);
+    data_.notes = rebuilt_->notes;
+    data_.lost_from = rebuilt_->lost_from;
+    data_.rows = [files = survivors_, kept = rebuilt_](persistence::state_store& to, const progress& written) {
+      auto made = kept->tree ? std::exchange(*kept, {}) : files->rebuild();
+      files->write(made, to, written);
       return std::move(made.tree);
     };
   } catch (const storage_error& e) {
@@ -179,10 +179,10 @@ void recovery::read_repository(const progress& told) {
   const auto start = choose_base(all, {}, {});
   const auto restored = restore(from, all, start, {.allow_gap = true}, nullptr, told);
   describe_tree(archive_, restored->tree(), restored->time_ms() != 0 ? restored->time_ms() : base.checkpoint_ms);
-  archive_.rows = [this, all, start](persistence::state_store& to, const progress& written) {
-    rebuilt_.tree.reset();
+  archive_.rows = [&from, all, start, of_data = rebuilt_](persistence::state_store& to, const progress& written) {
+    of_data->tree.reset();
     release_free_memory();
-    return restore(env_.repository(), all, start, {.allow_gap = true}, &to, written)->take_tree();
+    return restore(from, all, start, {.allow_gap = true}, &to, written)->take_tree();
   };
 }
 

@@ -5,6 +5,7 @@
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/repository/coverage.hpp"
 #include "persistence/repair/survivors.hpp"
+#include "persistence/store/memory_store.hpp"
 
 namespace troupe::backup {
 
@@ -71,8 +72,6 @@ struct recovery_plan {
 class recovery {
  public:
   recovery(environment& env, recovery_request request) : env_(env), request_(std::move(request)) {}
-  recovery(const recovery&) = delete;
-  recovery& operator=(const recovery&) = delete;
 
   /// Reads both sources, and writes nothing. Throws persistence::storage_error if the directories belong to different ensembles, or
   /// are the only source and unusable; data().directories then shows what was found.
@@ -101,8 +100,9 @@ class recovery {
 
   environment& env_;
   recovery_request request_;
-  std::unique_ptr<persistence::survivors> survivors_;
-  persistence::survivors::result rebuilt_;  ///< saves loading the tree again for the first directory
+  // These two are shared with recovery_source::rows. The tree saves loading it again for the first directory.
+  std::shared_ptr<persistence::survivors> survivors_;
+  std::shared_ptr<persistence::survivors::result> rebuilt_ = std::make_shared<persistence::survivors::result>();
   surviving_data data_;
   archived_data archive_;
 };
