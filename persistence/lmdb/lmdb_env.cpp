@@ -177,7 +177,10 @@ std::size_t lmdb_env::used_bytes() const {
 
 std::size_t lmdb_env::file_bytes() const {
   struct stat st;
-  if (::stat(file_.c_str(), &st) != 0) fail_file(file_, "stat", errno);
+  // A recovery in place goes on reading the files that it has set aside.
+  mdb_filehandle_t fd = -1;
+  const bool may_have_moved = access_ == access::read_only && mdb_env_get_fd(env_, &fd) == 0;
+  if ((may_have_moved ? ::fstat(fd, &st) : ::stat(file_.c_str(), &st)) != 0) fail_file(file_, "stat", errno);
   return static_cast<std::size_t>(st.st_size);
 }
 

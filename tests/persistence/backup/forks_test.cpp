@@ -157,8 +157,10 @@ TEST_CASE_FIXTURE(original_and_copy,
   else
     CHECK_NOTHROW(require_backups_of(fresh.path, first, kept, kept.list()));
 
-  let_lease_expire();
-  manual_backup(env, {fresh.path}).execute();
+  const auto series = admit(kept, kept.list(), {}, {fresh.path, first}).series;
+  auto base = kept.prepare_base(fresh.path, first, now_ms, no_progress, series);
+  kept.upload_base(base, kept.list(), false);
+  kept.publish_base(base);
   CHECK(inherited_log(kept.list()).contains(make_zxid(3, 1)) == !is_fork);
   CHECK(choose(kept.list(), {.zxid = make_zxid(3, 1)}).has_value() == !is_fork);
   CHECK(restores(*this, "original"));
