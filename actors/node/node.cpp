@@ -26,10 +26,12 @@
 #include "actors/mirror/mirror_actor.hpp"
 #include "actors/node/core_settings.hpp"
 #include "actors/node/core_wiring.hpp"
+#include "actors/node/idle_ticks.hpp"
 #include "actors/node/kerberos_actor.hpp"
 #include "actors/node/listening.hpp"
 #include "actors/node/node_data.hpp"
 #include "actors/node/node_tls.hpp"
+#include "actors/node/order_desk.hpp"
 #include "actors/node/port_mover.hpp"
 #include "actors/node/service_manager.hpp"
 #include "actors/node/signals.hpp"
@@ -118,12 +120,13 @@ class node_process {
  public:
   /// `file`: the configuration as it was read. The references outlive the node.
   node_process(const node_config& file, const node_config& config, const node_types& types, const reload_source& source,
-               caf::actor_system_config& caf_config, bool has_mirror)
+               caf::actor_system_config& caf_config, bool has_mirror, orders::past_orders past)
       : file_(file),
         config_(config),
         types_(types),
         source_(source),
         env_(config.data_dir, addresses_in_file(file, config)),
+        gate_(std::move(past), env_.monotonic_ms()),
         system_(caf_config),
         more_threads_(system_, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once),
         mirror_thread_(system_, has_mirror ? 1 : 0, end_at_once),
@@ -145,9 +148,11 @@ class node_process {
     connect_actors();
 
     service_manager manager(loop_, stats_);
+    idle_ticks idle(loop_, config_, stats_, session_tick_ms);
     reloader reload(source_);
     add_reload_hooks(reload, tls);
     const auto shut_down = [&](const char* name) {
+      was_signalled_ = true;
       manager.stopping();
       all_.supervisor.send(msg::shut_down{name});
     };
@@ -159,13 +164,17 @@ class node_process {
     if (web)
       web->start({all_.gateways.front(), gateway_of(config_).admin, &stats_, loops_, all_.log_writer, all_.commit,
                   actor_gateway, tls.of_http(), tls.of_metrics()});
+    const auto pause_watch = watch_for_pause(config_.data_dir, [this] { restart_for_command(); });
     loop_.run();
     web = nullptr;
     if (all_.port_mover) caf::anon_send_exit(all_.port_mover.actor(), caf::exit_reason::user_shutdown);
   }
 
   /// Returns the exit code, or exits if the actor system would wait for ever.
-  int finish() {
+  int finish(void (*start_again)()) {
+    if (code_ == 0 && restarts_for_command_) code_ = starts_again;
+    if (code_ == starts_again && was_signalled_) code_ = 0;
+    if (const auto& order = gate_.accepted(); order && code_ == starts_again) store_order(config_.data_dir, *order);
     if (code_ == 0 && all_.backup) archive_last_transactions(config_, stats_.backups.get().archive, stats_.zxid);
     for (int i = 0; *stragglers_ > 0 && i < stragglers_end_ms; i += 10)
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -173,6 +182,7 @@ class node_process {
       spdlog::warn(
           "shutdown: a custom request type, plug-in actor or DNS lookup is still running; exiting without waiting");
       spdlog::shutdown();
+      if (code_ == starts_again) start_again();
       std::_Exit(code_ == starts_again ? 1 : code_);
     }
     types_.requests->how = nullptr;  // Its actors must end before the actor system can.
@@ -180,6 +190,17 @@ class node_process {
   }
 
  private:
+  void restart_for_command() {
+    if (!restarts_for_command_.exchange(true)) all_.supervisor.send(msg::shut_down{"recovery or restore"});
+  }
+
+  std::string on_command(std::string_view order, const peer::options& links) {
+    const auto state =
+        gate_.on_order(orders::decode_order(order), observed_state(stats_.status, links), env_.monotonic_ms());
+    if (gate_.accepted()) restart_for_command();
+    return encode(state);
+  }
+
   void prepare_statistics(const node_data& data) {
     stats_.of_clients.resize(loops_.size());
     for (auto* each : loops_)
@@ -205,7 +226,8 @@ class node_process {
     links.certificates = tls.of_links();
     if (dials_names(links)) resolver_ = io::spawn_resolver(system_);
     all_.links =
-        spawn<peer::peer_links>(system_, &loop_, std::move(ports.peers), std::move(links), stats_, stats_.events);
+        spawn<peer::peer_links>(system_, &loop_, std::move(ports.peers), std::move(links), stats_, stats_.events,
+                                peer::command_handler(std::bind_front(&node_process::on_command, this)));
     auto of_client_port = gateway_of(config_);
     if (config_.client_port_tls)
       of_client_port.detect_tls = [&tls](unique_fd fd, io::peer_name from) {
@@ -260,7 +282,7 @@ class node_process {
                                       all.checkpointer, all.links, all.role_listeners()});
     feed_actor::connect(all.feed, {all.supervisor, all.commit, all.log_writer});
     node_actors::connect(all.node_actors, {all.supervisor, all.commit});
-    backup_actor::connect(all.backup, {all.supervisor, all.broadcast, all.links, all.log_writer});
+    backup_actor::connect(all.backup, {all.supervisor, all.links, all.log_writer});
     port_mover::connect(all.port_mover, {all.supervisor, all.links, all.gateways.front()});
 
     std::vector<caf::actor> supervised;
@@ -299,7 +321,10 @@ class node_process {
     tick(zab_tick_ms, {all_.election, all_.broadcast});
     tick(session_tick_ms, {all_.commit, all_.notifier, all_.resources});
     tick(disk_tick_ms, {all_.log_writer, all_.checkpointer});
-    tick(backup_tick_ms, {all_.backup});
+    // The answer is the backup actor's tick, so its thread wakes up only once.
+    if (all_.backup)
+      loop_.subscribe_tick(all_.backup.actor(), backup_tick_ms,
+                           [to = all_.broadcast] { to.send(msg::progress_wanted{}); });
     tick(port_tick_ms, {all_.port_mover});
     for (const auto* port : {&all_.gateways, &all_.actor_gateways})
       if (!port->empty()) gateway::start_gateways(*port, {all_.commit, all_.notifier, all_.resources});
@@ -315,6 +340,9 @@ class node_process {
   const reload_source& source_;
   // The destructor of the actor system waits for all actors, so what they refer to comes before it.
   system_environment env_;
+  orders::gate gate_;
+  std::atomic<bool> restarts_for_command_ = false;
+  bool was_signalled_ = false;
   node_stats stats_;
   std::unique_ptr<audit::trail> audit_;
   caf::actor_system system_;
@@ -334,26 +362,30 @@ class node_process {
 
 }  // namespace
 
-int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source) {
+int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source,
+             void (*start_again)()) {
+  auto past = settle_orders(given);
+  if (!past) return 0;
   if (given.mirrors()) recopy_if_requested(given);
   auto config = with_known_members(with_start_addresses(given));
   const auto types = open_node_types(config);
   signals on_signal;
   accept_data_shared_with_observers(config);
-  auto data = open_node_data(given, config);  // It holds the lock of the data directory until all actors have ended.
+  auto data = open_node_data(given, config);   // It holds the lock of the data directory until all actors have ended.
+  if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
   if (config.backup.on() && backup::is_drill(data.links.mark)) {
     spdlog::warn("this node belongs to a restore drill (restore --drill), so the key `backup` is ignored");
     config.backup = {};
   }
   auto ports = open_ports(config);
   auto web = open_http_ports(config);
-  node_process node(given, config, types, source, caf_config, data.mirror.has_value());
+  node_process node(given, config, types, source, caf_config, data.mirror.has_value(), std::move(*past));
   try {
     node.run(data, ports, std::move(web), on_signal);
   } catch (const std::exception& e) {
     end_at_once(e);
   }
-  return node.finish();
+  return node.finish(start_again);
 }
 
 }  // namespace troupe

@@ -9,12 +9,15 @@
 #include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/history_file.hpp"
 #include "persistence/directory/instance_file.hpp"
+#include "persistence/directory/known_members.hpp"
 #include "persistence/directory/member_memory_file.hpp"
 #include "persistence/directory/older_copies.hpp"
 #include "persistence/directory/origin.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/repair/healing.hpp"
@@ -88,6 +91,15 @@ void load_epochs(storage& out) {
   } catch (const kj::Exception&) {
     return;
   }
+}
+
+/// With a zoo.cfg the node's data is in dataDir/troupe. It must not serve an empty tree beside the data that was meant for it.
+void refuse_misplaced_restore(const std::filesystem::path& directory) {
+  const auto parent = directory.parent_path();
+  if (directory.filename() != "troupe" || has_files_of_a_node(directory) || !last_set_aside(directory).empty()) return;
+  if (!system_medium().exists(parent / mark_file) || !belongs_to_nobody(parent)) return;
+  throw storage_error(parent.string() + ": holds restored data, but this node reads " + directory.string() +
+                      "; repeat the restore with --into=" + directory.string());
 }
 
 }  // namespace
@@ -164,11 +176,12 @@ storage open_storage(const storage_settings& s) {
     }
   };
   // ZooKeeper's operators seed a node with a copy of another node's files. As a copy it gets a new instance id, and is not
-  // trusted to have all that this node has acknowledged. An original with another id is a mistake in the configuration.
+  // trusted to have all that this node has acknowledged. That also makes a mistyped id harmless.
   const auto is_seeded = [&] {
     return !s.decides_alone && is_of_another_member(s.directory, s.ensemble, s.self) &&
-           is_copy(s.directory, system_medium());
+           (is_copy(s.directory) || (read_known_members(s.directory) && std::filesystem::exists(s.directory / "log")));
   };
+  refuse_misplaced_restore(s.directory);
   if (check_directory(s.directory)) {
     refuse_unfinished(s.directory);
     try {

@@ -24,6 +24,7 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/processors.hpp"
+#include "actors/extension/quarantine.hpp"
 #include "actors/http/server.hpp"
 #include "actors/kerberos/environment.hpp"
 #include "base/bundle.hpp"
@@ -32,6 +33,7 @@
 #include "tools/commands/common/node_source.hpp"
 #include "tools/commands/node/crash_message.hpp"
 #include "tools/commands/node/log_sink.hpp"
+#include "tools/commands/node/lone_clone.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -110,9 +112,14 @@ void fit_memory(node_config& config) {
   spdlog::info(fmt::format("memory: {} MiB, {}", limit.bytes >> 20, limit.reason));
 }
 
-void fit_threads(node_config& config) {
-  if (config.io_threads != 0) return;
+void fit_threads(node_config& config, node_actor_config& of_caf) {
   const auto processors = count_processors(processors_of_affinity());
+  // CAF would start a worker for each CPU of the host. Only custom actors can use them: the node's busy actors have other threads.
+  constexpr std::size_t min_workers = 4;
+  const auto workers = config.actors.empty() ? min_workers : std::max(min_workers, processors);
+  if (caf::get_or(of_caf, "scheduler.max-threads", std::int64_t{0}) == 0)
+    of_caf.set("scheduler.max-threads", static_cast<std::int64_t>(workers));
+  if (config.io_threads != 0) return;
   config.io_threads = io_threads_for(processors);
   spdlog::info(fmt::format("io-threads: {}, for {} CPUs", config.io_threads, processors));
 }
@@ -160,16 +167,25 @@ void replace_process(const std::filesystem::path& program, std::vector<std::stri
   write_patiently(STDERR_FILENO, complaint("cannot execute " + program.string() + ": " + reason));
 }
 
-void start_again() {
+/// The program and the arguments that start this node again.
+std::pair<std::filesystem::path, std::vector<std::string>> own_command() {
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   std::vector<std::string> words;
   for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
   file.close();
   const auto program = std::ranges::find_if(words, [](const auto& word) { return word.ends_with("/libexec/troupe"); });
-  if (bundle_directory().empty() || program == words.end()) return replace_process("/proc/self/exe", std::move(words));
+  if (bundle_directory().empty() || program == words.end()) return {"/proc/self/exe", std::move(words)};
   // In a bundle, /proc/self/exe is the loader, which does not fit the C library of an upgrade. The launcher adds the loader's arguments again.
   words.erase(words.begin(), program);
-  replace_process(own_program(), std::move(words));
+  return {own_program(), std::move(words)};
+}
+
+void start_again() { std::apply(replace_process, own_command()); }
+
+void prepare_for_plugin_faults(const node_config& config) {
+  if (config.plugins.empty()) return;
+  const auto [program, words] = own_command();
+  actors::enable_quarantine(program, words, config.memory_bytes);
 }
 
 /// Libraries read their variables when they are loaded, and `troupe down` recognizes a node by its arguments.
@@ -191,16 +207,18 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   explain_crashes(config.data_dir);
   fit_connections(config);
   fit_memory(config);
-  fit_threads(config);
+  prepare_for_plugin_faults(config);
+  fit_threads(config, caf);
   int code = 2;
   try {
-    code = run_node(config, caf, source);
+    detach_lone_clone(config);
+    code = run_node(config, caf, source, start_again);
   } catch (const std::exception& e) {
     spdlog::shutdown();
     log_directly(config, spdlog::level::err, e.what());
     return 2;
   }
-  if (code == starts_again) spdlog::info("restarting to repair the data");
+  if (code == starts_again) spdlog::info("restarting to repair, replace or fence the data");
   spdlog::shutdown();
   if (code != starts_again) return code;
   start_again();
