@@ -111,8 +111,10 @@ orders::node_state observed_state(const status_board& board, const peer::options
   return state;
 }
 
-void store_order(const std::filesystem::path& data, const orders::order& given) {
+void store_order(const std::filesystem::path& data, const orders::order& given) try {
   persistence::system_medium().replace(data / order_file, orders::encode(given));
+} catch (const std::runtime_error& e) {
+  spdlog::error(fmt::format("this node cannot take part in the recovery or restore: {}", e.what()));
 }
 
 std::optional<orders::past_orders> settle_orders(const node_config& file) {

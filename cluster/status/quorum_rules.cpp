@@ -210,10 +210,10 @@ finding failed_bootstrap(const ensemble_view& view, discovery_verdict verdict) {
   } else if (verdict == discovery_verdict::bootstrap_not_allowed) {
     found.summary = "no voter has data, and auto-bootstrap is false";
     found.remedies.push_back({"If these nodes belong to an existing ensemble, start its other nodes."});
-    found.remedies.push_back({"If all data is lost, restore a backup.", node.for_node_with_input("restore"), {}, true});
     found.remedies.push_back(
         {"To bootstrap a new ensemble, mark every node as new, as this does for " + node_text(command_node(view)) + ".",
          node.on_node("touch " + node.data_dir() + "/new") + " && " + node.restart()});
+    found.remedies.push_back({"If all data is lost, restore a backup.", node.for_node_with_input("restore"), {}, true});
   } else {
     found.summary = "a peer has data of an existing ensemble that the voters present lack";
     found.remedies.push_back({"Check that `members` lists all nodes, and start them with their data."});

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <vector>
 
+#include "actors/peer/command_exchange.hpp"
 #include "actors/peer/frames.hpp"
 #include "actors/peer/hello.hpp"
+#include "cluster/orders/order.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace {
@@ -63,6 +65,14 @@ const options& ours() {
   return o;
 }
 
+void read_command(const std::string& frame) try {
+  const auto body = exchange_of_node(ours()).open(shared_bytes::copy_of(frame));
+  orders::encode(orders::decode_order(body));
+  orders::encode(orders::decode_state(body));
+} catch (const std::runtime_error&) {
+  return;
+}
+
 void fuzz_one(std::string_view bytes) {
   fuzz::input in(bytes);
   auto modes = in.u8(), split = in.u8();
@@ -70,6 +80,7 @@ void fuzz_one(std::string_view bytes) {
   auto whole = cut(stream, 0);
   if (modes & 1) FUZZ_CHECK(cut(stream, split + 1u) == whole);
   for (auto& [what, body] : whole.frames) {
+    if (what == kind::command) read_command(body);
     if (what != kind::hello) continue;
     auto said = check_hello(ours(), shared_bytes::copy_of(body));
     FUZZ_CHECK(!said.error.empty() || (said.from == 1 || said.from == 3), std::to_string(said.from));

@@ -158,9 +158,14 @@ void reachable_nodes::make_follow(node_id source, const lineage& target, const z
   for (const auto& node : states_)
     if (node.id != source) standing_[node.id] = order_for(node.id, follow);
   await("the restart", [&] {
-    auto pending = repeat_orders([&](const auto& now) { return now.has_carried_out(standing_.at(now.id)); });
+    bool serves = false;
+    auto pending = repeat_orders([&](const orders::node_state& now) {
+      serves |= now.has_written && now.done_ticket == ticket_;
+      return now.has_carried_out(standing_.at(now.id));
+    });
     std::erase(pending, source);
-    return pending;
+    // A node may have died since the bootstrap.
+    return serves ? std::vector<node_id>{} : pending;
   });
 }
 

@@ -1,5 +1,6 @@
 /// `troupe recover`: what is left when a quorum is lost for good.
 
+#include <fstream>
 #include <iostream>
 #include <memory>
 
@@ -11,6 +12,7 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
+#include "tools/commands/node/process.hpp"
 
 namespace troupe::tools {
 
@@ -162,10 +164,19 @@ void complete_optional_repository(backup_place& place) {
   place.node = std::move(node);
 }
 
+/// A node has no lock while it restarts for another command. A reader of its directory would then make its start fail.
+bool has_node_process(const std::filesystem::path& data) {
+  if (persistence::is_used_by_node(data)) return true;
+  std::ifstream arguments("/proc/" + std::to_string(read_pid(data / "lock")) + "/cmdline", std::ios::binary);
+  std::string previous;
+  for (std::string word; std::getline(arguments, word, '\0'); previous = word)
+    if (word == "node" && previous.find("troupe") != std::string::npos) return true;
+  return false;
+}
+
 int recover_configured_node(recover_options& o, const node_config& node) {
   require_owner_rights(node);
-  if (persistence::is_used_by_node(node.data_dir) || persistence::is_paused(node.data_dir) ||
-      (o.yes && node.peer_address)) {
+  if (has_node_process(node.data_dir) || (o.yes && node.peer_address)) {
     if (!node.peer_address)
       throw std::runtime_error(
           "this standalone node runs, and needs no quorum. Nothing was changed; see `troupe restore`");
