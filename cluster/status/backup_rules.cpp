@@ -68,6 +68,14 @@ std::optional<finding> backup_failure(const backup::status& state, node_id id, c
   if (archive.unavailable) {
     found.level = severity::critical;
     found.summary = attention + "the repository is missing, unreadable, or belongs to another ensemble";
+    // Nodes that have lost all disks bootstrap a new ensemble, to which their own backups are foreign.
+    if (archive.cause == backup::problem_kind::foreign_repository && archive.base_name.empty())
+      found.remedies.push_back(
+          {"If these nodes have lost their data and started empty, restore it from the repository. Writes since that "
+           "start are lost.",
+           node.for_node_with_input("restore --replace"),
+           {},
+           true});
     found.remedies.push_back(remedy_for(archive.cause, id, node));
     if (archive.cause == backup::problem_kind::foreign_repository)
       found.remedies.push_back(

@@ -1,7 +1,5 @@
-"""Runs every shell block of docs/backup.md and docs/disaster.md as it is written, with the paths and addresses of the test."""
-import os
+"""Runs the shell blocks of docs/backup.md and of undelete as they are written. disaster_runbooks.py has the rest of docs/disaster.md."""
 import re
-import shutil
 import subprocess
 import unittest
 
@@ -43,7 +41,7 @@ class Runbooks(ScheduledBackups):
 
     def test_one_ensemble_goes_through_all_of_them(self):
         self.blocks = shell_blocks()
-        self.start(3, {"ballast": "true"})
+        self.start(3)
         client = self.client()
         self.wait_for_restore_test()
         client.create("/app/config", b"good", makepath=True)
@@ -60,34 +58,8 @@ class Runbooks(ScheduledBackups):
         harness.close_client(client)
         self.assert_every_node_has(b"good")
 
-        self.ensemble.kill(2)
-        self.follow("A node is down")
-        self.assert_every_node_has(b"good")
-
-        self.ensemble.kill(1)
-        os.mkdir(os.path.join(self.ensemble.data(1), "damaged"))
-        self.follow("A disk is full")
-        self.assert_every_node_has(b"good")
-
-        # The last transaction goes through the survivor, so that the repository is not ahead of it.
-        harness.close_client(self.client(1))
-        self.ensemble.down()
-        for node in (2, 3):
-            shutil.rmtree(self.ensemble.data(node))
-        self.follow("No quorum")
-        self.assert_every_node_has(b"good")
-
-        client = self.client()
-        last = client.set("/app/config", b"recovered").mzxid
-        self.wait_for_metric("backup_archived_zxid", at_least=last)
-        harness.close_client(client)
-        self.ensemble.down()
-        for node in self.ensemble.nodes:
-            shutil.rmtree(self.ensemble.data(node))
-        self.follow("Restore the ensemble", zxid=bad)
-        self.ensemble.up()
-        self.assert_every_node_has(b"recovered")
-        self.assertEqual(self.blocks, {}, "these blocks were not run")
+        elsewhere = {"A node is down", "A disk is full", "No quorum", "Restore the ensemble", "Restore into a directory"}
+        self.assertEqual(set(self.blocks), elsewhere, "no test runs these blocks")
 
 
 if __name__ == "__main__":

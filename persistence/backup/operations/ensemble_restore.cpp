@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include "base/hex.hpp"
+#include "cluster/members/members_record.hpp"
 #include "cluster/tree/walk.hpp"
+#include "persistence/backup/operations/unarchived_log.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/new_history.hpp"
 
 namespace troupe::backup {
@@ -50,6 +53,12 @@ void require_older_than_mark(const contents& all, const manifest& base, const st
                           ": that ensemble runs already; start this node on an empty data-dir");
 }
 
+[[noreturn]] void refuse_reused_mark(const std::string& mark, const std::string& why) {
+  throw invalid_request(
+      "the restore id " + mark + " " + why +
+      "; leave --restore-id out to restore anew, or start this node on an empty data-dir to join that restore");
+}
+
 std::size_t count_ephemerals(const tree::database& restored) {
   std::size_t count = 0;
   if (restored.ephemeral_count() == 0) return count;
@@ -72,7 +81,7 @@ std::optional<replaced_data> inspect_replaced(environment& env, const std::files
 }  // namespace
 
 ensemble_restore::ensemble_restore(environment& env, restore_request request)
-    : env_(env), request_(std::move(request)) {
+    : env_(env), request_(std::move(request)), requested_(request_.when) {
   request_.when.known_archived = known_archived_zxid(env, request_.configured_data);
   all_ = list_known_repository(env, request_.configured_data,
                                request_.when.allow_gap || !request_.base_name.empty() || !request_.timeline.empty());
@@ -90,7 +99,7 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
     request_.base_name =
         base_on_timeline(all_, request_.timeline, marked ? moment{.zxid = marked} : request_.when).name;
   if (marked) follow_mark(*marked);
-  base_ = choose_base(all_, request_.base_name, request_.when);
+  base_ = choose_base(all_, request_.base_name, archived_moment());
   if (!request_.timeline.empty() && !request_.when.allow_gap) stop_before_unreadable_timeline();
   if (const auto& time_ms = request_.when.time_ms;
       time_ms && request_.base_name.empty() && *time_ms < all_.bases.front().taken_ms) {
@@ -103,7 +112,12 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   }
   if (request_.into.empty()) return;
   require_older_than_mark(all_, base_, request_.mark);
-  for (const auto& directory : request_.into) env.require_usable(directory, request_.replace);
+  for (const auto& directory : request_.into) {
+    if (!request_.node_runs) env.require_usable(directory, request_.replace);
+    if (request_.mark.empty() || persistence::read_mark(directory, env.medium_of(directory)) != request_.mark) continue;
+    if (request_.time_is_relative || (request_.replace && !env.is_unclaimed(directory)))
+      refuse_reused_mark(request_.mark, "was already used for " + directory.string());
+  }
   planned_ms_ = env.now_ms();
   epoch_ = choose_epoch();
 }
@@ -117,6 +131,46 @@ void ensemble_restore::follow_mark(zxid_t marked) {
   if (!when.zxid && !when.time_ms)
     require_older_than_mark(all_, choose_base(all_, request_.base_name, {}), request_.mark);
   when = {.zxid = marked};
+}
+
+bool ensemble_restore::is_requested_moment(const restore_point& point) const {
+  if (requested_.zxid ? *requested_.zxid == point.zxid : !requested_.time_ms) return true;
+  if (requested_.time_ms && point.time_ms > *requested_.time_ms) return false;
+  const auto end = all_.end_of(base_);
+  if (point.zxid >= end) return true;
+  bool omits_transaction = false;
+  for_each_record(env_.repository(), all_, point.zxid + 1, [&](const log_record& next) {
+    if (next.zxid > end) return false;
+    if (members::read_members(next)) return true;  // See time_limit.
+    omits_transaction = requested_.zxid ? next.zxid <= *requested_.zxid : time_of(next) <= *requested_.time_ms;
+    return false;
+  });
+  return !omits_transaction;
+}
+
+void ensemble_restore::require_fitting_mark(const restore_point& point) const {
+  const auto& mark = request_.mark;
+  if (mark.empty()) return;
+  if (zxid_in_mark(mark)) {
+    if (is_requested_moment(point)) return;
+    const auto why = "stands for the state after " + to_hex(point.zxid) + ", which is not the requested moment";
+    if (!request_.time_is_relative || std::ranges::count(all_.bases, mark, &manifest::timeline) != 0)
+      refuse_reused_mark(mark, why);
+    return env_.warn("the relative time is ignored: the restore id " + why);
+  }
+  const auto branches_here = [&](const auto& ancestor) { return ancestor.branch_zxid == point.zxid; };
+  for (const auto& base : all_.bases)
+    if (base.timeline == mark && !base.history.ancestors.empty() &&
+        std::ranges::none_of(base.history.ancestors, branches_here))
+      refuse_reused_mark(mark, "names a timeline of the repository that began at another moment");
+}
+
+/// A zxid after the end of the archive may be in the log of a node.
+moment ensemble_restore::archived_moment() const {
+  auto when = request_.when;
+  if (when.zxid && !request_.logs.empty() && request_.base_name.empty() && !all_.bases.empty())
+    when.zxid = std::min(*when.zxid, all_.end_of(all_.bases.back()));
+  return when;
 }
 
 /// Without its manifest, a later timeline looks like a gap. Only its epoch shows that it does not continue the requested timeline.
@@ -134,7 +188,8 @@ epoch_t ensemble_restore::choose_epoch() const {
   // Each machine must get the same epoch, so its clock and its old data do not count.
   if (!request_.mark.empty())
     return epoch_in_mark(request_.mark).value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
-  std::vector<known_epoch> sources{known_epoch_of(env_.repository(), all_), {epoch_of(request_.when.known_archived)}};
+  std::vector<known_epoch> sources{
+      known_epoch_of(env_.repository(), all_), {epoch_of(request_.when.known_archived)}, {request_.epoch_of_peers}};
   sources.reserve(sources.size() + request_.into.size());
   for (const auto& directory : request_.into) sources.push_back({last_recorded_epoch(env_, directory)});
   return first_epoch(sources, planned_ms_);
@@ -156,9 +211,28 @@ restore_point ensemble_restore::point_of(const replay& restored) const {
   return point;
 }
 
-restore_plan ensemble_restore::plan(const progress& told) const {
-  restore_plan made{restore(env_.repository(), all_, base_, request_.when, nullptr, told)};
+restore_plan ensemble_restore::restore_tree(const std::vector<std::filesystem::path>& logs,
+                                            persistence::state_store* copy, const progress& told) const {
+  const auto& when = request_.when;
+  restore_plan made{restore(env_.repository(), all_, base_, archived_moment(), copy, told)};
   made.point = point_of(*made.restored);
+  if (!logs.empty() && (when.zxid || when.time_ms) && made.point.zxid == all_.end_of(base_) &&
+      when.zxid != made.point.zxid) {
+    const auto continued = continue_from_logs(env_, logs, base_, when, *made.restored);
+    made.point = point_of(*made.restored);
+    made.point.continued_from = continued.source;
+    if (!continued.source.empty() || continued.passes_moment)
+      made.point.archive_ends_early = !continued.passes_moment && when.zxid != made.point.zxid;
+    if (when.zxid && *when.zxid != made.point.zxid && !when.allow_gap)
+      throw archive_gap("no backup reaches that moment: the repository and the replaced data end at " +
+                        to_hex(made.point.zxid));
+  }
+  require_fitting_mark(made.point);
+  return made;
+}
+
+restore_plan ensemble_restore::plan(const progress& told) const {
+  auto made = restore_tree(request_.logs, nullptr, told);
   made.point.znodes -= count_ephemerals(made.restored->tree());
   for (const auto& directory : request_.into)
     if (auto found = inspect_replaced(env_, directory)) made.replaced.push_back(std::move(*found));
@@ -168,9 +242,11 @@ restore_plan ensemble_restore::plan(const progress& told) const {
 restore_result ensemble_restore::execute(const progress& told, const listener& on_written) const {
   restore_result result{{}, request_.mark};
   const auto parent = parent_in_repository(env_, base_);
+  auto logs = request_.logs;
   const auto fill = [&](persistence::state_store& to) {
-    const auto restored = restore(env_.repository(), all_, base_, request_.when, &to, told);
-    result.point = point_of(*restored);
+    const auto made = restore_tree(logs, &to, told);
+    const auto& restored = made.restored;
+    result.point = made.point;
     persistence::begin_new_history(restored->tree(), epoch_, to);
     result.point.znodes = restored->tree().node_count();
     told(1, 1);  // the last moment at which the restore can be interrupted
@@ -180,11 +256,14 @@ restore_result ensemble_restore::execute(const progress& told, const listener& o
                                         std::string(before_zxid) + to_hex(result.point.zxid),
                                     epoch_);
     if (request_.drill && !is_drill(result.mark)) result.mark.insert(0, drill_prefix);
-    return branch_from(parent, result.point.zxid, result.mark, epoch_);
+    auto founded = branch_from(parent, result.point.zxid, result.mark, epoch_);
+    result.history = founded.history;
+    return founded;
   };
   const auto inherited = inherit_repository(env_, request_.into, true);
   for (const auto& directory : request_.into) {
     const auto set_aside = env_.create({directory, request_.replace, epoch_}, fill);
+    if (!set_aside.empty()) std::ranges::replace(logs, directory, set_aside);
     inherited.record_in(env_, directory);
     if (on_written) on_written({directory, set_aside}, result.point);
   }

@@ -10,11 +10,15 @@ struct restore_request {
   std::string base_name{};  ///< empty: the newest that reaches the moment
   moment when{};
   std::vector<std::filesystem::path> into{};
-  bool replace = false;                     ///< the files of a stopped node are set aside
-  std::string mark{};                       ///< of the same restore on another machine; empty: this is the first
-  std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
-  std::string timeline{};                   ///< in place of `base_name`; empty: any
-  bool drill = false;                       ///< the new ensemble never writes backups
+  bool replace = false;                       ///< the files of a stopped node are set aside
+  std::string mark{};                         ///< of the same restore on another machine; empty: this is the first
+  std::filesystem::path configured_data{};    ///< `data` of known_repository.hpp
+  std::string timeline{};                     ///< in place of `base_name`; empty: any
+  bool drill = false;                         ///< the new ensemble never writes backups
+  std::vector<std::filesystem::path> logs{};  ///< data directories that may continue the archive up to the moment
+  bool time_is_relative = false;              ///< such as "10 minutes ago", which differs between machines
+  bool node_runs = false;                     ///< it releases `into` only before `execute`
+  epoch_t epoch_of_peers = 0;                 ///< the highest that other nodes have reported
 };
 
 /// Where a restore ends, and which archived transactions it leaves out.
@@ -24,7 +28,8 @@ struct restore_point {
   std::size_t znodes = 0;     ///< without ephemerals, which no restore keeps
   zxid_t left_out_until = 0;  ///< the repository has, or once had, later transactions up to this one; 0: none
   std::optional<gap> stopped_by{};
-  bool archive_ends_early = false;  ///< the requested moment may be after the last archived transaction
+  bool archive_ends_early = false;         ///< the requested moment may be after the last archived transaction
+  std::filesystem::path continued_from{};  ///< the one of `logs` that has added transactions
 };
 
 /// A node's data that the restore would set aside.
@@ -43,6 +48,7 @@ struct restore_plan {
 struct restore_result {
   restore_point point;
   std::string mark;  ///< if generated: "RANDOM-at-ZXID-epoch-EPOCH"
+  zab::history_identity history{};
 };
 
 /// Every step throws invalid_request, archive_gap or persistence::storage_error.
@@ -53,6 +59,8 @@ class ensemble_restore {
   /// Chooses the base backup and the epoch, checks the directories, and writes nothing.
   ensemble_restore(environment&, restore_request);
 
+  lineage source() const { return {base_.history, base_.timeline}; }
+
   /// Restores in memory. `execute` reaches the same point without this step, which would double the time of an outage.
   restore_plan plan(const progress& = no_progress) const;
   /// Fills the requested directories, and calls the listener after each.
@@ -60,12 +68,18 @@ class ensemble_restore {
 
  private:
   void follow_mark(zxid_t marked);
+  void require_fitting_mark(const restore_point&) const;
+  bool is_requested_moment(const restore_point&) const;
+  moment archived_moment() const;
+  restore_plan restore_tree(const std::vector<std::filesystem::path>& logs, persistence::state_store* copy,
+                            const progress&) const;
   void stop_before_unreadable_timeline();
   epoch_t choose_epoch() const;
   restore_point point_of(const replay&) const;
 
   environment& env_;
   restore_request request_;
+  moment requested_;  ///< before a mark has fixed the transaction
   contents all_;
   manifest base_;
   std::int64_t planned_ms_ = 0;

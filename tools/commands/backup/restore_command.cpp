@@ -1,4 +1,4 @@
-/// `troupe restore`: a backup as the beginning of nodes, or a part of it into a running ensemble.
+/// `troupe restore`: a backup becomes the data of an ensemble or of named directories, or a subtree of it returns.
 
 #include <iostream>
 #include <memory>
@@ -14,6 +14,9 @@
 #include "persistence/log/high_water.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/restore_directory.hpp"
+#include "tools/commands/backup/restore_ensemble.hpp"
+#include "tools/commands/backup/restore_text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
@@ -34,6 +37,7 @@ struct restore_options {
   std::string name, to_zxid, to_time, path, mark, timeline;
   ensemble_options ensemble;
   bool replace = false, dry_run = false, remove = false, allow_gap = false, drill = false, once = false;
+  bool yes = false;
 };
 
 backup::moment moment_of(const restore_options& o) {
@@ -44,28 +48,23 @@ backup::moment moment_of(const restore_options& o) {
   return out;
 }
 
-void print_shortfall(const backup::restore_point& point) {
-  if (point.stopped_by) complain("restored only up to " + zxid_text(point.zxid) + ": " + point.stopped_by->text());
-  if (point.archive_ends_early)
-    std::cout << "The repository has no later transaction than " << zxid_text(point.zxid) << ".\n";
-}
-
-/// The time has a line of its own, because scripts parse the line before it.
-void print_last_transaction(const backup::restore_point& point) {
-  std::cout << "The last transaction is " << moment_text(point.zxid, point.time_ms) << ".\n";
+backup::restore_request restore_request_of(const restore_options& o) {
+  backup::restore_request request{o.name,     moment_of(o), o.into, o.replace, o.mark, o.place.configured_data(),
+                                  o.timeline, o.drill};
+  if (o.replace) request.logs = with_earlier_data(o.into);
+  request.time_is_relative = o.to_time.find("ago") != std::string::npos;
+  return request;
 }
 
 backup::restore_plan plan_restore(const backup::ensemble_restore& operation) {
-  auto plan = with_progress("reading the backup", [&](const auto& told) { return operation.plan(told); });
-  print_shortfall(plan.point);
-  return plan;
+  return with_progress("reading the backup", [&](const auto& told) { return operation.plan(told); });
 }
 
 void print_restore_plan(const backup::restore_plan& plan) {
   const auto& point = plan.point;
   std::cout << counted(point.znodes, "znode") << " as of " << zxid_text(point.zxid)
             << " would be restored; nothing was changed\n";
-  print_last_transaction(point);
+  print_restore_point(point);
   if (point.left_out_until != 0)
     std::cout << "The later transactions up to " << zxid_text(point.left_out_until) << " would be left out.\n";
   for (const auto& old : plan.replaced)
@@ -80,20 +79,26 @@ void print_restored_directory(const backup::written_directory& made, const backu
             << (made.set_aside.empty() ? "" : "; its previous files are in " + made.set_aside.string()) << std::endl;
 }
 
-void restore_nodes(const backup::ensemble_restore& operation) {
-  const auto result =
-      with_progress("restoring", [&](const auto& told) { return operation.execute(told, print_restored_directory); });
-  print_last_transaction(result.point);
-  print_shortfall(result.point);
+void restore_nodes(const restore_options& o, const backup::ensemble_restore& operation) {
+  std::vector<fs::path> created;
+  const auto on_written = [&](const backup::written_directory& made, const backup::restore_point& point) {
+    print_restored_directory(made, point);
+    if (made.set_aside.empty()) created.push_back(made.path);
+  };
+  const auto result = with_progress("restoring", [&](const auto& told) { return operation.execute(told, on_written); });
+  print_restore_point(result.point);
+  for (const auto& directory : created) give_to_service_user(directory, o.place);
   if (backup::is_drill(result.mark)) std::cout << "This is a drill: the restored ensemble never writes backups.\n";
   std::cout << "On another machine: the same with --mark=" << result.mark << ", or an empty data-dir\n";
 }
 
 void restore_subtree(const restore_options& o, backup::restore_plan plan) {
+  print_restore_shortfall(plan.point);
   const subtrees::earlier_subtree earlier(plan.restored->tree(), o.path);
   plan.restored.reset();
   const auto moment = moment_text(plan.point.zxid, plan.point.time_ms);
   if (earlier.empty()) throw usage_error(o.path + ": there is no such znode in the backup as of " + moment);
+  std::cout << "Transaction " << zxid_text(plan.point.zxid) << " is included.\n";
   std::cout << o.path << " as of " << moment << ":\n";
   const auto server = o.ensemble.connection();
   const auto writes = plan_on(server, earlier.request(o.remove));
@@ -154,9 +159,21 @@ bool is_first_restore(const restore_options& o, const node_config& node, directo
   return verdict.next == action::restore;
 }
 
+/// Beside --repository, a configuration names only the node.
+void complete_restore_place(restore_options& o) {
+  if (!o.place.config.on() || !o.ensemble.servers.empty() || !o.path.empty()) return complete(o.place, o.ensemble);
+  complete(o.place);
+  if (!o.ensemble.is_named()) return;
+  o.place.source = o.ensemble.node;
+  if (o.place.source.empty()) o.place.source.config_file = find_local_node(o.ensemble).config_file;
+  o.place.node = config_of(o.place.source);
+  if (o.place.config.key_file.empty()) o.place.config.key_file = o.place.node->backup.key_file;
+}
+
 int restore_command(restore_options& o) {
+  complete_restore_place(o);
+  for (auto& directory : o.into) directory = node_directory_for(directory, o.place);
   require_distinct_directories(o.into);
-  complete(o.place, o.ensemble);
   if (o.once) {
     if (o.ensemble.node.empty())
       throw usage_error("restore: --once needs the node's configuration; give --config-file=FILE");
@@ -170,22 +187,29 @@ int restore_command(restore_options& o) {
     o.replace = content_of_directory(node.data_dir) == directory_content::blank;
   }
   const bool is_subtree = !o.ensemble.servers.empty() || (o.ensemble.is_named() && !o.path.empty());
-  if (o.into.empty() != is_subtree)
+  const bool is_ensemble = !is_subtree && o.into.empty() && o.ensemble.is_named();
+  if (!is_ensemble && o.into.empty() != is_subtree)
     throw usage_error(
-        "restore: give either --into=DATA-DIR to restore a node, or --server=HOST:PORT --path=/a to restore a subtree "
+        "restore: give --config-file=FILE or --zoo-cfg=FILE to restore the ensemble; or give either --into=DATA-DIR to "
+        "restore a node, or --server=HOST:PORT --path=/a to restore a subtree "
         "into a running ensemble");
+  if (is_subtree ? o.replace : o.remove)
+    throw usage_error("restore: --delete is for a subtree (--path), and --replace for whole nodes");
   if (is_subtree && o.path.empty())
     throw usage_error("restore: --path=/a is missing; name the subtree to restore, or / for the whole tree");
   try {
     command_environment env(o.place);
-    const backup::ensemble_restore operation(
-        env, {o.name, moment_of(o), o.into, o.replace, o.mark, o.place.configured_data(), o.timeline, o.drill});
+    if (is_ensemble) {
+      restore_ensemble(env, o.place, restore_request_of(o), {o.replace, o.dry_run, o.yes});
+      return std::cout.flush() ? 0 : 1;
+    }
+    const backup::ensemble_restore operation(env, restore_request_of(o));
     if (is_subtree)
       restore_subtree(o, plan_restore(operation));
     else if (o.dry_run)
       print_restore_plan(plan_restore(operation));
     else
-      restore_nodes(operation);
+      restore_nodes(o, operation);
   } catch (const backup::archive_gap& e) {
     throw backup::archive_gap(std::string(e.what()) +
                               "\nnothing was restored; --allow-gap restores the last state before the gap, and "
@@ -194,63 +218,84 @@ int restore_command(restore_options& o) {
   return std::cout.flush() ? 0 : 1;
 }
 
-}  // namespace
-
-run_command add_restore(CLI::App& app) {
-  auto options = std::make_shared<restore_options>();
-  auto* command = app.add_subcommand("restore",
-                                     "Restores a backup into the data directories of a new ensemble, or a subtree\n"
-                                     "into a running ensemble.");
-  add_place_options(*command, options->place, options->ensemble, "--from");
-  auto* into = command->add_option("--into", options->into, "an empty data-dir; repeatable, for each node of a machine")
-                   ->type_name("DATA-DIR")
-                   ->allow_extra_args(false);
+void add_moment_options(CLI::App& command, restore_options& o) {
+  command.option_defaults()->group("The moment (default: the end of the archive)");
   command
-      ->add_flag("--replace", options->replace,
-                 "with --into: first moves a stopped node's files to DATA-DIR/before-TIME")
-      ->needs(into);
+      .add_option("--to-time", o.to_time,
+                  "includes the transactions up to this time: 2026-01-31T23:59:59Z, with an offset such as +02:00,\n"
+                  "\"2026-01-31 23:59 local\", or \"10 minutes ago\". Without a zone: UTC")
+      ->type_name("TIME");
+  command.add_option("--to-zxid", o.to_zxid, "the last transaction that is included")
+      ->type_name("ZXID")
+      ->excludes("--to-time");
   command
-      ->add_option("--restore-id,--ensemble-id,--mark", options->mark,
-                   "with --into: the id that the first restore printed after --mark; only nodes with the same\n"
-                   "restore id form an ensemble (a new id)")
-      ->type_name("ID")
-      ->needs(into);
-  command
-      ->add_option("--backup", options->name,
-                   "the base backup, as `troupe backup list` prints it (the newest that reaches the moment)")
+      .add_option("--backup", o.name,
+                  "the base backup, as `troupe backup list` prints it (the newest that reaches the moment)")
       ->type_name("NAME");
   command
-      ->add_option("--timeline", options->timeline,
-                   "the timeline, as `troupe backup list` prints it (the newest that reaches the moment)")
+      .add_option("--timeline", o.timeline,
+                  "the timeline, as `troupe backup list` prints it (the newest that reaches the moment)")
       ->type_name("NAME")
       ->check([](const std::string& name) { return std::string(name.empty() ? "the value is empty" : ""); })
       ->excludes("--backup");
-  command->add_flag("--drill", options->drill, "with --into: the restored ensemble never writes backups")->needs(into);
+  command.add_flag("--allow-gap", o.allow_gap,
+                   "if the log archive has a gap before that moment: restores the last state before the gap");
+}
+
+void add_directory_options(CLI::App& command, restore_options& o) {
+  command.option_defaults()->group("Into directories, without contact to any node");
+  auto* into = command.add_option("--into", o.into, "an empty data-dir; repeatable, for each node of a machine")
+                   ->type_name("DATA-DIR")
+                   ->allow_extra_args(false);
+  command.add_flag("--drill", o.drill, "the restored ensemble never writes backups")->needs(into);
   command
-      ->add_flag("--once", options->once,
-                 "with --into and --config-file, before each start of each node: restores only on the first\n"
-                 "voter, and only if all members are empty; waits until the others run")
+      .add_option("--restore-id,--ensemble-id,--mark", o.mark,
+                  "repeats on this machine the restore that printed this id after --mark")
+      ->type_name("ID")
+      ->needs(into);
+  command
+      .add_flag("--once", o.once,
+                "with --config-file, before each start of each node: restores only on the first\n"
+                "voter, and only if all members are empty; waits until the others run")
       ->needs(into)
       ->excludes("--replace")
       ->excludes("--server")
       ->excludes("--dir");
-  auto* zxid = command->add_option("--to-zxid", options->to_zxid, "restores the state right after this transaction")
-                   ->type_name("ZXID");
-  command
-      ->add_option(
-          "--to-time", options->to_time,
-          "the point in time: 2026-01-31T23:59:59Z, with an offset such as +02:00, \"2026-01-31 23:59 local\",\n"
-          "or \"10 minutes ago\". Without a zone: UTC")
-      ->type_name("TIME")
-      ->excludes(zxid);
-  command->add_flag("--allow-gap", options->allow_gap,
-                    "if the log archive has a gap before that moment: restores the last state before the gap");
-  add_path_option(*command, options->path, "the subtree to restore into the running ensemble")->excludes(into);
-  command
-      ->add_flag("--delete", options->remove,
-                 "with --path: deletes the znodes of the subtree that are not in the backup")
-      ->excludes(into);
+}
+
+void group_options(CLI::App& command, const char* group, std::initializer_list<const char*> names) {
+  for (const auto* name : names) command.get_option(name)->group(group);
+}
+
+}  // namespace
+
+run_command add_restore(CLI::App& app) {
+  constexpr auto ensemble = "The whole ensemble";
+  constexpr auto subtree = "A subtree, into a running ensemble";
+  auto options = std::make_shared<restore_options>();
+  auto* command =
+      app.add_subcommand("restore",
+                         "Restores an ensemble from a backup. Run it on the machine of one voter, with its\n"
+                         "--config-file or --zoo-cfg: it prints a plan and asks, and the other nodes follow.");
   command->add_flag("--dry-run", options->dry_run, "only prints what would be restored, and what would be lost");
+  command->option_defaults()->group(ensemble);
+  command->add_flag("--replace", options->replace,
+                    "also replaces nodes that serve; with --into, the data of a stopped node.\n"
+                    "The old files move to DATA-DIR/before-TIME");
+  command->add_flag("--yes", options->yes, "does not ask");
+  add_moment_options(*command, *options);
+  command->option_defaults()->group("The repository (default: that of the configuration)");
+  add_place_options(*command, options->place, options->ensemble, "--from");
+  for (auto* option : command->get_options())
+    if (option->get_name().starts_with("--s3-")) option->group("A repository in S3");
+  group_options(*command, ensemble, {"--config-file", "--zoo-cfg", "--dir", "--set", "--property", "--as-started"});
+  group_options(*command, subtree,
+                {"--server", "--auth", "--sasl", "--kerberos", "--jaas", "--tls-ca", "--tls-certificate"});
+  add_directory_options(*command, *options);
+  command->option_defaults()->group(subtree);
+  add_path_option(*command, options->path, "the subtree to restore")->excludes("--into");
+  command->add_flag("--delete", options->remove, "deletes the znodes of the subtree that are not in the backup")
+      ->excludes("--into");
   return [options] { return restore_command(*options); };
 }
 

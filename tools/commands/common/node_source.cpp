@@ -2,9 +2,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "actors/kerberos/environment.hpp"
@@ -16,6 +16,27 @@ namespace troupe::tools {
 
 namespace {
 
+/// Splits at blanks outside quotes, as systemd does.
+std::vector<std::string> service_words(const std::string& text) {
+  std::vector<std::string> words(1);
+  char quote = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char letter = text[at];
+    if (letter == '\\' && at + 1 < text.size())
+      words.back() += text[++at];
+    else if (letter == quote)
+      quote = 0;
+    else if (quote == 0 && (letter == '"' || letter == '\''))
+      quote = letter;
+    else if (quote == 0 && (letter == ' ' || letter == '\t'))
+      words.emplace_back();
+    else
+      words.back() += letter;
+  }
+  std::erase(words, "");
+  return words;
+}
+
 /// The value of TROUPE_OPTIONS, from which the systemd service takes its configuration file.
 std::string service_options() {
   if (const char* options = std::getenv("TROUPE_OPTIONS")) return options;
@@ -23,24 +44,38 @@ std::string service_options() {
   std::ifstream defaults("/etc/default/troupe");
   for (std::string line; std::getline(defaults, line);)
     if (line.starts_with("TROUPE_OPTIONS=")) options = line.substr(line.find('=') + 1);
-  return options;
+  const bool is_quoted = options.starts_with('"') || options.starts_with('\'');
+  return is_quoted ? joined(service_words(options), " ") : options;
+}
+
+/// Beside a zoo.cfg, keys such as `backup` are flags of the service. A command that names the service's file means them too.
+node_source with_service_settings(node_source source) {
+  const auto service = local_node_source();
+  std::error_code ignored;
+  if (source.is_recorded || !std::filesystem::equivalent(service.file(), source.file(), ignored)) return source;
+  auto inherited = service.settings;
+  std::erase_if(inherited, [&](const std::string& setting) {
+    const auto key = setting.substr(0, setting.find('=') + 1);
+    return std::ranges::any_of(source.settings, [&](const std::string& own) { return own.starts_with(key); });
+  });
+  source.settings.insert(source.settings.begin(), inherited.begin(), inherited.end());
+  return source;
 }
 
 }  // namespace
 
 node_source local_node_source() {
-  auto options = service_options();
-  std::erase_if(options, [](char c) { return c == '"' || c == '\''; });
+  const auto words = service_words(service_options());
   node_source found;
-  std::istringstream words(options);
-  for (std::string word; words >> word;) {
+  for (std::size_t at = 0; at < words.size(); ++at) {
+    const auto& word = words[at];
     const auto flag = word.substr(0, word.find('='));
     if (flag != "--config-file" && flag != "--zoo-cfg" && flag != "--set") continue;
     std::string value;
-    if (flag == word)
-      words >> value;
-    else
+    if (flag != word)
       value = word.substr(flag.size() + 1);
+    else if (++at < words.size())
+      value = words[at];
     if (flag == "--config-file") found.config_file = value;
     if (flag == "--zoo-cfg") found.zoo_cfg = value;
     if (flag == "--set") found.settings.push_back(value);
@@ -86,7 +121,7 @@ zoo_cfg_result load_node_source(const node_source& source, node_actor_config& ca
 
 node_config config_of(const node_source& source) {
   node_actor_config caf;
-  auto loaded = load_node_source(source, caf).loaded;
+  auto loaded = load_node_source(with_service_settings(source), caf).loaded;
   const auto problems = joined(loaded.errors, "\n");
   if (!problems.empty()) throw usage_error(problems);
   kerberos::use_configuration(loaded.config.kerberos_config);

@@ -1,0 +1,156 @@
+"""Runs docs/disaster.md, and the commands that `troupe status` prints, as they are written, on machines with the service."""
+import json
+import os
+import re
+import unittest
+
+from kazoo.client import KazooClient
+
+import harness
+import service_machines
+from runbook import Runbook
+from service_machines import DATA, USER
+
+CONFIG = "--zoo-cfg=/etc/troupe/zoo.cfg"
+
+
+@unittest.skipUnless(service_machines.available, "no right to mount a small file system")
+class Service(unittest.TestCase):
+    def start(self, size):
+        self.machines = service_machines.ServiceMachines(size)
+        self.addCleanup(self.machines.close)
+        self.sh = self.machines.sh
+        self.machines.up()
+        self.write(b"good")
+
+    def connect(self, node=1):
+        client = KazooClient(self.machines.host(node))
+        client.start(60)
+        self.addCleanup(harness.close_client, client)
+        return client
+
+    def write(self, value, archived=True):
+        client = self.connect()
+        client.ensure_path("/app/config")
+        stat = client.set("/app/config", value)
+        harness.close_client(client)
+        if archived:
+            self.machines.wait_for_metric(1, "backup_archived_zxid", at_least=stat.mzxid)
+        return stat
+
+    def assert_serves(self, value, *nodes):
+        for node in nodes or self.machines.nodes:
+            client = self.connect(node)
+            client.sync("/")
+            self.assertEqual(client.get("/app/config")[0], value)
+            harness.close_client(client)
+            self.assertEqual(self.sh(node, f"find {DATA} -ignore_readdir_race ! -uid {USER} ! -name lost+found"), "")
+
+    def block(self, heading, ours=None):
+        ours = {"--config-file=/etc/troupe/node.conf": CONFIG, "DATA-DIR": DATA, "/backups": self.machines.repository, **(ours or {})}
+        return Runbook("disaster.md", heading, None, ours).block("sh")
+
+    def remedy(self, finding, word, node=1):
+        def printed():
+            status = json.loads(self.sh(node, "sudo troupe status --json 2> /dev/null || true"))
+            return [remedy["command"] for one in status["findings"] if one["id"] == finding
+                    for remedy in one["remedies"] if word in (remedy["command"] or "")]
+        return "sudo " + self.machines.wait_for(printed, f"{finding} advises {word}")[0]
+
+    def test_single_nodes_are_repaired(self):
+        self.start(3)
+        self.machines.kill(2)
+        self.sh(2, f"truncate -s 100 {DATA}/state/data.mdb")
+        self.sh(2, self.remedy("node-down", "systemctl start"))
+        self.machines.wait_for_all()
+        self.sh(2, f"test -s {DATA}/damaged/log/data.mdb")
+        self.sh(3, self.block("A node is down"))
+        self.machines.wait_for_all()
+        self.assertIn("good", self.sh(3, f"troupe log --data={DATA}/damaged"))
+        self.machines.kill(3)
+        self.sh(3, self.block("A disk is full"))
+        self.assert_serves(b"good")
+
+    def test_a_lost_quorum_is_recovered(self):
+        self.start(3)
+        self.machines.lose_disks(2, 3)
+        command = self.remedy("no-quorum", "troupe recover")
+        self.assertIn(command, self.block("No quorum"))
+        self.sh(1, command)
+        self.assert_serves(b"good", 1)
+        self.machines.start()
+        self.assert_serves(b"good")
+
+    def test_all_disks_are_lost_and_then_the_ensemble_goes_back_in_time(self):
+        self.start(3)
+        self.machines.lose_disks()
+        self.machines.up()
+        self.sh(1, self.remedy("backup-failing", "backup list"))
+        self.sh(1, self.remedy("backup-failing", "troupe restore"))
+        self.assertTrue(all(map(self.machines.mode, self.machines.nodes)))
+        self.assert_serves(b"good")
+
+        wanted = self.write(b"wanted")
+        self.write(b"bad")
+        commands = self.block("Restore the ensemble", {"10 minutes ago": wanted.mtime})
+        self.assertIn("--replace", self.sh(2, commands.replace(" --replace", ""), succeeds=False))
+        self.assertIn("--yes", self.sh(2, commands, answer=None, succeeds=False))
+        self.assertIn("Lost: ", self.sh(2, commands, answer="n", succeeds=False))
+        self.assert_serves(b"bad")
+        self.sh(2, commands)
+        self.assert_serves(b"wanted")
+        self.assertIn('"bad"', self.sh(3, f"troupe tree --data=$(ls -d {DATA}/before-* | tail -1)"))
+        self.write(b"archived again")
+
+    def test_voters_that_miss_a_restore_join_later(self):
+        self.start(3)
+        self.machines.lose_disks(2)
+        self.machines.kill(3)
+        self.remedy("no-quorum", "systemctl start")
+        self.assertIn("node 3 is unreachable", self.sh(1, f"sudo troupe restore {CONFIG}"))
+        self.write(b"restored", archived=False)
+        self.machines.start()
+        self.sh(3, self.remedy("node-fenced", "resync", node=3))
+        self.assert_serves(b"restored")
+        self.machines.wait_for(lambda: sorted(map(self.machines.mode, self.machines.nodes), key=str) == ["follower", "follower", "leader"], "all vote")
+
+    def test_writes_that_an_outage_kept_from_the_repository_are_restored(self):
+        self.start(1)
+        os.chmod(self.machines.repository, 0o700)
+        first, second, _ = (self.write(value, archived=False) for value in (b"first", b"second", b"bad"))
+        self.sh(1, f"troupe restore {CONFIG} --replace --to-time={first.mtime}")
+        self.assert_serves(b"first")
+        self.machines.stop()
+        self.assertIn("/before-", self.sh(1, f"troupe restore {CONFIG} --into={DATA} --replace --to-zxid={second.mzxid:#x}"))
+        self.machines.start()
+        self.assert_serves(b"second")
+
+    def test_stopped_nodes_get_their_data_in_the_right_directory(self):
+        self.start(1)
+        earlier = self.write(b"earlier")
+        later = self.write(b"later")
+        self.machines.lose_disks()
+        self.sh(1, f"chown -R 0:0 {DATA}")
+        self.sh(1, self.block("Restore into a directory", {"DATA-DIR": "/var/lib/troupe"}))
+        self.sh(1, f"troupe recover --data={DATA} --in-place")
+
+        restore = f"troupe restore --repository={self.machines.repository}"
+        for one, other in (earlier, later), (later, earlier):
+            mark = re.search(r"--mark=[^,]+", self.sh(1, f"{restore} --into=/var/lib/{one.mzxid} --to-time={one.mtime}"))[0]
+            self.assertEqual(self.sh(1, f"find /var/lib/{one.mzxid} -uid 0"), "")
+            again = f"{restore} --into=/var/lib/{one.mzxid} --replace {mark}"
+            self.assertIn("not the requested moment", self.sh(1, f"{again} --to-time={other.mtime}", succeeds=False))
+            self.sh(1, f"{again} --to-time={one.mtime}")
+        self.assertIn("holds restored data", self.sh(1, f"troupe node {CONFIG} --set=data-dir=/var/lib/{later.mzxid}/troupe", succeeds=False))
+        self.machines.start()
+        self.assert_serves(b"later")
+
+        # A command was killed while it moved the old files.
+        self.machines.stop()
+        self.sh(1, f"cd {DATA}; mv /var/lib/{earlier.mzxid} next; mkdir before-next; mv state before-next; chown -R {USER} *next")
+        self.machines.start()
+        self.assert_serves(b"earlier")
+
+
+if __name__ == "__main__":
+    harness.main()
