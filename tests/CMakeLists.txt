@@ -163,6 +163,7 @@ if(TARGET troupe)
   troupe_python_test(tools tools/backup_failures.py)
   troupe_python_test(tools tools/backup_story.py)
   troupe_python_test(tools tools/backup_runbooks.py)
+  troupe_python_test(tools tools/disaster_runbooks.py)
   troupe_python_test(tools tools/bench.py ${CMAKE_CURRENT_BINARY_DIR}/bench)
   set_tests_properties(tools/backups PROPERTIES COST 100)  # ctest starts the tests with the highest cost first
   set_tests_properties(tools/bench PROPERTIES FIXTURES_REQUIRED zkload)
