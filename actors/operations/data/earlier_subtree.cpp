@@ -75,10 +75,6 @@ bool earlier_subtree::is_emptied_container() const {
   return top.expiry == container_owner && top.sequence > 0;
 }
 
-write_request earlier_subtree::request(bool remove_later) const {
-  return {znodes_, ancestors_, remove_later ? std::optional(top_) : std::nullopt};
-}
-
 write_request earlier_subtree::take_request(bool remove_later) {
   return {std::exchange(znodes_, {}), ancestors_, remove_later ? std::optional(top_) : std::nullopt};
 }

@@ -24,8 +24,7 @@ class earlier_subtree {
   bool empty() const { return znodes_.empty(); }
   bool contains(const std::string& path) const { return znodes_.contains(path); }
   /// `remove_later`: deletes the znodes that the earlier state does not have.
-  write_request request(bool remove_later) const;
-  /// The same without a copy: the znodes move into the request.
+  /// The znodes move into the request.
   write_request take_request(bool remove_later);
 
   /// As take_request. Throws std::runtime_error if nothing would return, or nothing that lasts.

@@ -94,14 +94,14 @@ void restore_nodes(const restore_options& o, const backup::ensemble_restore& ope
 
 void restore_subtree(const restore_options& o, backup::restore_plan plan) {
   print_restore_shortfall(plan.point);
-  const subtrees::earlier_subtree earlier(plan.restored->tree(), o.path);
+  subtrees::earlier_subtree earlier(plan.restored->take_tree(), o.path);
   plan.restored.reset();
   const auto moment = moment_text(plan.point.zxid, plan.point.time_ms);
   if (earlier.empty()) throw usage_error(o.path + ": there is no such znode in the backup as of " + moment);
   std::cout << "Transaction " << zxid_text(plan.point.zxid) << " is included.\n";
   std::cout << o.path << " as of " << moment << ":\n";
   const auto server = o.ensemble.connection();
-  const auto writes = plan_on(server, earlier.request(o.remove));
+  const auto writes = plan_on(server, earlier.take_request(o.remove));
   print_changes(writes);
   if (!o.dry_run) execute_on(server, writes);
   print_totals(writes, o.dry_run);
