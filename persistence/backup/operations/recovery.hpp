@@ -9,10 +9,11 @@
 
 namespace troupe::backup {
 
-/// A tree from which the new ensemble can begin. It is held in memory, because its source may be replaced.
+/// A tree from which the new ensemble can begin. Only one tree at a time is in memory.
 struct recovery_source {
-  std::unique_ptr<persistence::memory_state> rows;  ///< null: the source is absent, or has a problem
-  std::string problem;                              ///< why the source cannot be read
+  /// Writes the tree to an empty checkpoint, and returns it. Null: the source is absent, or has a problem.
+  std::function<std::unique_ptr<tree::database>(persistence::state_store&, const progress&)> rows;
+  std::string problem;  ///< why the source cannot be read
   zxid_t zxid = 0;
   std::int64_t time_ms = 0;
   std::size_t znodes = 0;
@@ -99,6 +100,9 @@ class recovery {
 
   environment& env_;
   recovery_request request_;
+  // These two are shared with recovery_source::rows. The tree saves loading it again for the first directory.
+  std::shared_ptr<persistence::survivors> survivors_;
+  std::shared_ptr<persistence::survivors::result> rebuilt_ = std::make_shared<persistence::survivors::result>();
   surviving_data data_;
   archived_data archive_;
 };

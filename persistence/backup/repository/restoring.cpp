@@ -8,6 +8,7 @@
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/log_junction.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
+#include "persistence/store/unfinished_store.hpp"
 
 namespace troupe::backup {
 
@@ -228,6 +229,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
       if (only_for_times) break;  // Nothing after this file could be restored.
       throw damaged_file(e.what() + hint_of(m, good));
     } catch (const unreadable_file& e) {
+      if (only_for_times && e.kind() == problem_kind::key_mismatch) break;
       throw unreadable_file(e.what() + hint_of(m, good), e.kind());
     } catch (const storage_error& e) {
       throw storage_error(e.what() + hint_of(m, good));
@@ -238,6 +240,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
   to.limit().require_unambiguous(out->tree().zxid());
   if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
   if (out->tree().zxid() == 0) throw storage_error("the backup " + m.name + " is empty");
+  if (copy != nullptr) persistence::write_changes_in_steps(out->tree(), *copy);
   return out;
 }
 
