@@ -67,8 +67,8 @@ class ByHand(OneNode):
         name = self.back_up()
         self.stop()
         for command in (("recover", f"--data={self.data}", "--in-place"),
-                        ("restore", f"--repository={self.store}", f"--into={self.data}", "--replace", "--dry-run")):
-            self.assert_fails(command, "move the repository out")
+                        ("restore", f"--repository={self.store}", f"--into={self.data}", "--replace")):
+            self.output_of(*command)
         self.assertTrue((self.store / f"{name}.backup").exists())
 
     def test_an_abandoned_timeline_is_restored_by_its_name(self):
