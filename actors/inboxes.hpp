@@ -44,7 +44,7 @@ using commit_inbox =
 using tracker_inbox = io::inbox<msg::session_changes, msg::touched, msg::report, msg::role, msg::session_grace>;
 
 using notifier_inbox = io::inbox<stream_batch, msg::past_records, msg::tenant_limits, msg::drained, msg::report,
-                                 msg::watch_limits, msg::turn, msg::tick>;
+                                 msg::watch_limits, msg::free_memory, msg::turn, msg::tick>;
 
 using resources_inbox = io::inbox<msg::memory_used, msg::disk_space, msg::ensemble_memory, msg::tick>;
 

@@ -39,6 +39,7 @@ namespace msg {
 struct dealt_deliveries {
   std::shared_ptr<const std::string> bytes;  ///< of all
   std::vector<delivery_batch::item> items;
+  std::vector<flow::shared_body> bodies{};
 };
 
 /// An actor -> itself: it continues its work after the messages that wait already.
@@ -71,12 +72,13 @@ struct send_queue {
   node_id peer;
   std::uint64_t bytes;
 };
-/// Resources -> gateways, commit.
+/// Resources -> gateways, commit, notifier.
 struct free_memory {
-  std::uint64_t bytes = health::unlimited;
-  std::uint64_t voters_bytes = health::unlimited;   ///< of the voter that has least
-  std::uint64_t request_bytes = health::unlimited;  ///< the largest request that fits
-  bool knows_request_limit = false;                 ///< false: larger requests wait
+  flow::memory_pool pool{};
+  std::uint64_t bytes = health::unlimited;         ///< as measured
+  std::uint64_t voters_bytes = health::unlimited;  ///< of this node or the voter that has least
+  std::uint64_t left_bytes = health::unlimited;    ///< by the tree and the watches
+  std::uint64_t request_bytes = 0;  ///< the largest request that fits; 0: unknown, so large requests wait
   bool operator==(const free_memory&) const = default;
 };
 /// Broadcast -> resources.

@@ -141,6 +141,7 @@ struct NodeReport {
   listedMembers @57 :List(StatusMember);
   membersEdited @58 :Bool;
   extensions @59 :List(ExtensionReport);  # absent: unknown
+  stalledConnections @65 :UInt64;
 }
 
 struct StatusMember {

@@ -320,6 +320,8 @@ ensemble::ensemble(stage& s, world& w)
   };
   p.heard = [this](node_id id, session_id s) { observer_of(at(id)).on_heard(at(id), s); };
   p.answers = [this](node_id id) { observer_of(at(id)).on_answer(at(id)); };
+  p.drained = [this](node_id id, conn_id conn) { at(id).inboxes.notifier.send(msg::drained{conn}); };
+  p.uses_memory = [this](node_id id, msg::memory_used change) { at(id).inboxes.resources.send(change); };
   ports_ = std::make_unique<ports>(world_, std::move(p));
 }
 
@@ -492,7 +494,9 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   storage.state = std::make_unique<observed_state>(n, *this, std::move(storage.state));
   n.log = storage.log.get();
   auto& all = n.inboxes;
-  all = spawn_core(system, config, storage, {.subscriptions = subscription_limits_of(world_.set)}, *n.env, *n.stats);
+  all = spawn_core(system, config, storage,
+                   {.subscriptions = subscription_limits_of(world_.set), .pool = pool_sizes_of(world_.set)}, *n.env,
+                   *n.stats);
   const auto port = [&](void (ensemble::*handle)(node&, const envelope&)) {
     return system.spawn<port_actor>([this, &n, handle](const envelope& m) { (this->*handle)(n, m); });
   };
@@ -746,11 +750,10 @@ void ensemble::from_node(node& n, const envelope& m) {
     network_->drop_link(n.id, drop->peer);
   } else if (auto* d = m.get_if<delivery_batch>()) {
     ports_->deliver(n.id, *d);
-    for (auto& i : d->items)  // its buffers have no end
-      if (i.paced) n.inboxes.notifier.send(msg::drained{i.conn});
   } else if (auto* changes = m.get_if<msg::throttled>()) {
-    for (const auto& change : changes->list) ports_->set_throttled(change.conn, change.is_throttled);
-    world_.count("throttled by a tenant's rate");
+    for (const auto& change : changes->list) ports_->on_delayed(change);
+  } else if (auto* free = m.get_if<msg::free_memory>()) {
+    ports_->on_pool(n.id, *free);
   } else if (auto* f = m.get_if<msg::fatal>()) {
     on_fatal(n, f->why, f->damage);
   } else if (auto* members = m.get_if<msg::members>()) {

@@ -120,6 +120,8 @@ options random_options(std::uint64_t seed) {
   if (of("max outstanding").one_in(4)) o.max_outstanding = r.between<std::size_t>(1, 4);
   if (of("max outstanding total").one_in(6)) o.max_outstanding_total = r.between<std::size_t>(1, 8);
   if (!of("data bytes").one_in(4)) o.data_bytes = r.between<std::size_t>(100, 8192);
+  if (of("pool bytes").one_in(3)) o.pool_bytes = r.between<std::size_t>(200, 8000);
+  if (of("client bandwidth").one_in(3) || o.pool_bytes != 0) o.client_bytes_per_ms = r.between(500, 5000);
   if (of("identities").one_in(2)) o.identities = r.between<int>(1, 3);
   if (of("snapshot distance bytes").one_in(3)) o.snapshot_distance_bytes = r.between<std::size_t>(1, 30'000);
   if (of("log retain bytes").one_in(3)) o.log_retain_bytes = r.between<std::size_t>(0, 30'000);

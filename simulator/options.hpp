@@ -57,6 +57,7 @@ struct options {
 
   // ---- the network
   std::int64_t delay_us = 300, jitter_us = 500;
+  std::int64_t client_bytes_per_ms = 0;  ///< of each client's link, in each direction; 0: unlimited
   std::int64_t slow_us = 0;  ///< now and then a frame takes up to so much longer, and holds up those behind it
   int break_link = 0, partition = 0, one_way = 0, clog = 0, cut_client = 0, repeat_vote = 0, heal = 300;
 
@@ -102,7 +103,8 @@ struct options {
   int small_disk = 0;                  ///< KiB: each disk has no more room than that, and nothing but its node fills it
 
   // ---- memory
-  int small_memory = 0;  ///< KiB: each node has room for between this and twice as much of tree and buffers
+  int small_memory = 0;        ///< KiB: each node has room for between this and twice as much of tree and buffers
+  std::size_t pool_bytes = 0;  ///< for the requests, replies and events of clients; 0: as it ships
 
   // ---- the observer
   std::set<std::string> disabled_checks;

@@ -18,7 +18,7 @@ namespace troupe {
 struct commit_stats {
   relaxed<std::int64_t> zxid;
   relaxed<std::uint64_t> node_count, ephemerals_count, data_size, tree_bytes, sessions, local_sessions, prepared;
-  relaxed<std::uint64_t> writes_refused;  ///< by this node as leader, for lack of memory
+  relaxed<std::uint64_t> writes_refused;  ///< and reads, for lack of memory
   relaxed<bool> read_only{false};         ///< there is no leader, and readers are served all the same
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
   relaxed<std::uint64_t> voters;          ///< of the ensemble
@@ -56,7 +56,8 @@ struct broadcast_stats {
 struct resource_stats {
   relaxed<std::uint64_t> buffer_bytes;  ///< of clients, peer connections and the transaction log together
   relaxed<std::uint64_t> overhead_bytes;
-  relaxed<std::uint64_t> request_limit_bytes;  ///< health::request_size_limit; 0 before the first measurement
+  relaxed<std::uint64_t> request_limit_bytes;  ///< flow::max_request_bytes; 0: unknown
+  relaxed<std::uint64_t> pool_bytes, pool_used_bytes;
 };
 
 struct log_writer_stats {

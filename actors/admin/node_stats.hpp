@@ -47,6 +47,8 @@ struct node_stats : commit_stats,
   all_client_numbers clients() const { return all_client_numbers(of_clients); }
   relaxed<std::uint64_t> connections, connections_refused, connections_dropped;  ///< dropped: by a bound or a bad frame
   relaxed<std::uint64_t> frames_refused;                                         ///< at any port, for lack of memory
+  relaxed<std::uint64_t> connections_stalled,
+      connections_waiting;  ///< closed for the memory that they held; waiting for memory
   std::uint64_t requests_refused() const { return frames_refused + writes_refused; }
   relaxed<std::uint64_t> auth_failures, connect_requests, reconnects, handshake_timeouts;
   relaxed<std::int64_t> leading_since_ms;  ///< monotonic

@@ -52,20 +52,6 @@ memory_limit find_memory_limit(const fs::path& root) {
   return least;
 }
 
-void fit_to_memory(gateway::options& to, std::size_t memory_bytes, std::size_t ports) {
-  if (memory_bytes == 0) return;  // nobody knows it
-  // Of each port's share: two fifths for output, two for frames that are not whole, one for requests under way.
-  const std::size_t fifth = memory_bytes / 2 / ports / 5;
-  to.max_output_total = std::min(to.max_output_total, 2 * fifth);
-  to.max_partial_total = std::min(to.max_partial_total, 2 * fifth);
-  to.max_outstanding_bytes_total = std::min(to.max_outstanding_bytes_total, fifth);
-  // One client alone must not reach what is for all.
-  to.max_output = std::min(to.max_output, to.max_output_total / 2);
-  to.max_outstanding_bytes = std::min(to.max_outstanding_bytes, to.max_outstanding_bytes_total / 2);
-  // A client that takes its replies is not read further than it may get: they can be four times what was expected.
-  to.max_expected_output = std::min(to.max_expected_output, to.max_output / 8);
-}
-
 std::size_t max_unsynced_bytes(std::size_t memory_bytes) {
   constexpr std::size_t mib = std::size_t{1} << 20;
   // The lower end is one batch of proposals, by which a healthy disk can be behind.
@@ -74,11 +60,6 @@ std::size_t max_unsynced_bytes(std::size_t memory_bytes) {
 
 std::size_t max_transient_bytes(std::size_t memory_bytes) {
   return memory_bytes == 0 ? SIZE_MAX : std::max(memory_bytes / 32, std::size_t{4} << 20);
-}
-
-void fit_to_memory(commit::settings& to, std::size_t memory_bytes) {
-  // They are there twice while their buffer grows.
-  if (memory_bytes != 0) to.max_step_bytes = std::min(to.max_step_bytes, memory_bytes / 8);
 }
 
 }  // namespace troupe

@@ -132,7 +132,9 @@ caf::behavior commit_actor::make_behavior() {
         checkpoint_if_due();
       },
       [this](boxed<msg::free_memory>& free) {
-        processor_.fit_to_free_memory(free->bytes, free->knows_request_limit ? free->request_bytes : SIZE_MAX);
+        processor_.fit_to_free_memory(free->left_bytes, free->request_bytes != 0 ? free->request_bytes : SIZE_MAX);
+        processor_.on_pool(free->pool);
+        if (processor_.wants_turn()) turn_.ask(*this);
         inputs_.fit_to_free_memory(free->bytes);
         checkpoint_parts_.fit_to_free_memory(free->bytes);
         checkpoints_.set_memory_short(checkpoint_parts_.is_memory_short());
@@ -144,6 +146,7 @@ caf::behavior commit_actor::make_behavior() {
           processor_.on_tick(env_.wall_ms(), effects_);
           admin::publish_traffic(stats_, processor_.traffic());
         });
+        reply_memory_.on_tick(to_.resources, processor_.unsent_reply_bytes());
         if (tenant_reports_.is_due(env_.monotonic_ms())) stats_.tenants.set(processor_.report_tenants());
         if (!is_tree_released_) tree_memory_.on_tick(to_.resources, processor_.database().memory_bytes());
       });
@@ -498,6 +501,7 @@ void commit_actor::update_stats() {
   stats_.data_size = db.data_size();
   stats_.tree_bytes = db.memory_bytes();
   tree_memory_.on_step(to_.resources, db.memory_bytes());
+  reply_memory_.on_step(to_.resources, processor_.unsent_reply_bytes());
   oversized_value_.on_step(to_.resources, db.oversized_value_bytes());
   stats_.sessions = db.session_count();
   stats_.local_sessions = processor_.local_sessions();

@@ -143,6 +143,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   persistence::dense_checkpoint dense_{settings_.checkpoints.entries, settings_.page_bytes};
   std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts
   io::rate_limit client_warnings_;
+  memory_reporter reply_memory_{&health::memory_use::replies};
   memory_reporter tree_memory_{&health::memory_use::tree};
   memory_reporter oversized_value_{&health::memory_use::oversized_value};
   bool announced_data_ = false;

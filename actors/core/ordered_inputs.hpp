@@ -7,7 +7,7 @@
 #include <functional>
 #include <utility>
 
-#include "cluster/memory_shares.hpp"
+#include "cluster/flow/memory_pool.hpp"
 
 namespace troupe::actors {
 
@@ -25,7 +25,7 @@ class ordered_inputs {
   /// down its reading from the leader or the log.
   bool is_overfull() const { return bytes_ > limit_bytes_; }
   void fit_to_free_memory(std::size_t free_bytes) {
-    limit_bytes_ = memory_shares::unapplied_transactions.limit(max_bytes, free_bytes, bytes_);
+    limit_bytes_ = std::min(max_bytes, flow::max_queue_bytes(free_bytes + bytes_));
   }
 
   void push(input added) {

@@ -5,11 +5,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/health/member_memory.hpp"
+
 namespace troupe::actors {
 
 resource_actor::resource_actor(caf::actor_config& cfg, caf::execution_unit* host, std::uint64_t memory_bytes,
-                               const environment& env, resource_stats& stats, event_log events)
-    : isolated_actor(cfg, host, "resources"), env_(env), stats_(stats), events_(events), budget_(memory_bytes) {
+                               const environment& env, resource_stats& stats, event_log events, flow::pool_sizes sizes)
+    : isolated_actor(cfg, host, "resources"),
+      env_(env),
+      stats_(stats),
+      events_(events),
+      budget_(memory_bytes),
+      pool_sizes_(sizes) {
   health_.memory_limit_bytes = memory_bytes;
 }
 
@@ -20,6 +27,11 @@ caf::behavior resource_actor::make_behavior() {
         // Against an old measurement, growth would look like shrinking overhead, and so raise its own limit.
         if (m->what == &health::memory_use::tree || m->what == &health::memory_use::watches) resident_reads_.reset();
         divide_memory();
+        const auto now = pool();
+        const auto& sent = sent_free_.pool;
+        const auto change = std::max(now.used(), sent.used()) - std::min(now.used(), sent.used());
+        const bool is_first = sent_free_ == msg::free_memory{};
+        if (is_first || change >= now.capacity / 16 || now.is_short() != sent.is_short()) announce_free_memory();
       },
       [this](boxed<msg::disk_space>& m) {
         health_.disk_space = m->level;
@@ -28,27 +40,38 @@ caf::behavior resource_actor::make_behavior() {
       },
       [this](boxed<msg::ensemble_memory>& m) { ensemble_ = *m; },
       [this](boxed<msg::tick>&) {
+        has_ticked_ = true;
         divide_memory();
         announce_free_memory();
       });
 }
 
+flow::memory_pool resource_actor::pool() const {
+  return {pool_sizes_,  pool_bytes_,        use_.requests,
+          use_.replies, use_.unsent_events, std::max<std::size_t>(to_.gateways.size(), 1)};
+}
+
 void resource_actor::announce_free_memory() {
-  // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
-  const auto limit = sent_watch_limits_.restored_bytes;
-  const bool is_limited = limit != health::unlimited;
-  msg::free_memory free{limit - std::min(limit, use_.watches),
-                        std::min(ensemble_.free_bytes, ensemble_.smallest_member_free_bytes)};
-  const auto own_bytes = is_limited ? std::max<std::uint64_t>(free.bytes, 1) : limit;
-  const auto fitting = request_size_.update(
-      {own_bytes, ensemble_.free_bytes, use_.tree, ensemble_.members, ensemble_.smallest_member_free_bytes},
-      env_.monotonic_ms());
-  free.request_bytes = fitting.value_or(health::request_size_limit::least_bytes);
-  free.knows_request_limit = fitting.has_value();
+  if (pool_bytes_ == 0) return;
+  constexpr auto plenty = health::unlimited / 2;  // Recipients add to it.
+  msg::free_memory free{.pool = pool(), .bytes = plenty, .left_bytes = plenty};
+  if (health_.memory_limit_bytes != 0) {
+    free.bytes = health_.memory_free_bytes();
+    free.left_bytes =
+        health::estimate_health(health_.memory_limit_bytes, {use_.tree + use_.watches}).memory_free_bytes();
+  }
+  const auto smallest_bytes = std::min(free.left_bytes, ensemble_.smallest_member_free_bytes);
+  free.voters_bytes = std::min({free.bytes, ensemble_.free_bytes, smallest_bytes});
+  // The leader's first ping brings the `memory` of the other members.
+  if (has_ticked_ && ensemble_.free_bytes != 0)
+    free.request_bytes = flow::max_request_bytes(smallest_bytes, ensemble_.members);
   stats_.request_limit_bytes = free.request_bytes;
+  stats_.pool_bytes = free.pool.capacity;
+  stats_.pool_used_bytes = free.pool.used();
   if (std::exchange(sent_free_, free) == free) return;
   send_to_all(to_.gateways, free);
-  if (is_limited) to_.commit.send(free);
+  to_.commit.send(free);
+  to_.notifier.send(free);
 }
 
 /// The allocator keeps free pages for some seconds, which saves CPU time. They must not be the reason for a refusal, neither of a
@@ -56,8 +79,7 @@ void resource_actor::announce_free_memory() {
 void resource_actor::measure_memory() {
   use_.resident = env_.resident_bytes();
   const auto limit_bytes = health_.memory_limit_bytes;
-  const bool has_much_overhead =
-      limit_bytes != 0 && use_.resident > use_.tree + use_.watches + use_.events + use_.buffers + limit_bytes / 4;
+  const bool has_much_overhead = limit_bytes != 0 && use_.resident > use_.counted() + limit_bytes / 4;
   if (budget_.level_of(use_.resident) == health::state::ok && !has_much_overhead) return;
   const bool has_grown = use_.resident > resident_after_release_ + limit_bytes / 200;
   if (!has_grown && !releases_.is_due(env_.monotonic_ms())) return;
@@ -81,7 +103,8 @@ void resource_actor::divide_memory() {
   if (resident_reads_.is_due(env_.monotonic_ms())) measure_memory();
   const auto allowed = budget_.update(use_);
   stats_.overhead_bytes = allowed.overhead_bytes;
-  stats_.buffer_bytes = use_.buffers;
+  stats_.buffer_bytes = use_.buffers + use_.pooled();
+  pool_bytes_ = std::min(allowed.pool_bytes, pool_sizes_.max_bytes);
   update_level(allowed);
   health_.memory_used_bytes = allowed.used_bytes;
   health_.tree_limit_bytes = allowed.tree_bytes;
@@ -92,9 +115,10 @@ void resource_actor::divide_memory() {
 }
 
 void resource_actor::log_memory(const health::memory_allowance& allowed) const {
-  const auto use = fmt::format("{} of {} MiB are in use (tree {}, watches {}, events {}, buffers {}, overhead {})",
-                               allowed.used_bytes >> 20, health_.memory_limit_bytes >> 20, use_.tree >> 20,
-                               use_.watches >> 20, use_.events >> 20, use_.buffers >> 20, allowed.overhead_bytes >> 20);
+  const auto use =
+      fmt::format("{} of {} MiB are in use (tree {}, watches {}, events {}, buffers {}, overhead {})",
+                  allowed.used_bytes >> 20, health_.memory_limit_bytes >> 20, use_.tree >> 20, use_.watches >> 20,
+                  use_.events >> 20, (use_.buffers + use_.pooled()) >> 20, allowed.overhead_bytes >> 20);
   auto level = spdlog::level::info;
   auto text = "memory is sufficient again: " + use;
   if (allowed.level != health::state::ok) {

@@ -11,7 +11,6 @@
 #include "actors/io/rate_limit.hpp"
 #include "actors/isolated_actor.hpp"
 #include "cluster/health/memory_budget.hpp"
-#include "cluster/health/request_size_limit.hpp"
 
 namespace troupe::actors {
 
@@ -27,12 +26,13 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
  public:
   /// `memory_bytes`: the key `memory`; 0: there is no limit.
   resource_actor(caf::actor_config&, caf::execution_unit* host, std::uint64_t memory_bytes, const environment&,
-                 resource_stats&, event_log);
+                 resource_stats&, event_log, flow::pool_sizes = {});
   caf::behavior make_behavior() override;
 
  private:
   void measure_memory();
   void divide_memory();
+  flow::memory_pool pool() const;
   void announce_free_memory();
   void update_level(const health::memory_allowance&);
   void log_memory(const health::memory_allowance&) const;
@@ -46,7 +46,9 @@ class resource_actor : public isolated_actor<resources_inbox, resource_recipient
   io::rate_limit releases_{100};
   std::uint64_t resident_after_release_ = 0;
   msg::ensemble_memory ensemble_;
-  health::request_size_limit request_size_;
+  bool has_ticked_ = false;  ///< by then, the broadcast actor has reported on the ensemble
+  const flow::pool_sizes pool_sizes_;
+  std::uint64_t pool_bytes_ = 0;  ///< 0 before the first measurement
   std::int64_t level_held_until_ms_ = 0;
   health::node_health health_;  ///< without the speed of the disk, which the broadcast actor measures
   // What the recipients know.

@@ -48,9 +48,11 @@ caf::behavior watch_notifier_actor::make_behavior() {
       [this](boxed<msg::watch_limits>& m) {
         notifier_.limit_memory({m->new_bytes, m->restored_bytes});
       },
+      [this](boxed<msg::free_memory>& free) { notifier_.on_pool(free->pool, free->left_bytes); },
       [this](boxed<msg::tick>&) {
         watch_memory_.on_tick(to_.resources, notifier_.watch_bytes());
         event_memory_.on_tick(to_.resources, notifier_.event_bytes());
+        unsent_memory_.on_tick(to_.resources, notifier_.count_unsent_bytes());
         log_refused_watches();
       },
       [this](boxed<msg::turn>&) {
@@ -103,7 +105,7 @@ void watch_notifier_actor::deal_out(delivery_batch&& out) {
   const auto bytes = std::make_shared<const std::string>(std::move(out.bytes));
   for (std::size_t place = 0; place < dealt_.size(); ++place) {
     if (dealt_[place].empty()) continue;
-    gateway_at(place).send(msg::dealt_deliveries{bytes, std::exchange(dealt_[place], {})});
+    gateway_at(place).send(msg::dealt_deliveries{bytes, std::exchange(dealt_[place], {}), out.bodies});
   }
 }
 
@@ -118,6 +120,8 @@ void watch_notifier_actor::dispatch(delivery_batch&& out) {
   stats_.watches_refused = notifier_.watches_refused();
   watch_memory_.on_step(to_.resources, notifier_.watch_bytes());
   event_memory_.on_step(to_.resources, notifier_.event_bytes());
+  unsent_memory_.on_step(to_.resources, notifier_.count_unsent_bytes());
+  if (auto dropped = notifier_.take_dropped(); !dropped.items.empty()) to_.commit.send(std::move(dropped));
   report_tenant_refusals();
   auto wants = notifier_.take_wants();
   for (auto& r : wants.reads) to_.commit.send(msg::read_past_records{r, settings_.chunk_bytes});

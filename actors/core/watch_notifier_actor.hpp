@@ -65,6 +65,7 @@ class watch_notifier_actor : public isolated_actor<notifier_inbox, notifier_reci
   std::uint64_t reported_tenant_refusals_ = 0;
   memory_reporter watch_memory_{&health::memory_use::watches};
   memory_reporter event_memory_{&health::memory_use::events};
+  memory_reporter unsent_memory_{&health::memory_use::unsent_events};
   watch::watch_notifier notifier_;
   next_turn turn_;
   std::deque<listing> listings_;

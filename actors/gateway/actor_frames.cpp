@@ -7,6 +7,7 @@
 #include <stdexcept>
 
 #include "actors/gateway/actor_translator.hpp"
+#include "cluster/commit/reply.hpp"
 #include "schema/client.capnp.h"
 #include "schema/jute.hpp"
 
@@ -23,6 +24,13 @@ constexpr std::size_t text_words(std::size_t bytes) { return words(bytes + 1); }
 
 capnp::Data::Reader data_of(std::string_view s) { return {reinterpret_cast<const kj::byte*>(s.data()), s.size()}; }
 
+void write_frame_header(char* begin, std::size_t segment) {
+  const std::uint32_t head[] = {static_cast<std::uint32_t>((1 + segment) * word_bytes), 5, 0,
+                                static_cast<std::uint32_t>(segment)};
+  static_assert(sizeof head == header_words * word_bytes);
+  std::memcpy(begin, head, sizeof head);
+}
+
 /// Appends a frame whose message is known to take `size` words behind its root pointer: no copy and no allocation but
 /// that of `out`.
 template <class F>
@@ -33,11 +41,9 @@ void append_frame(std::string& out, std::size_t size, F&& build) {
   auto* begin = out.data() + at;
   if (reinterpret_cast<std::uintptr_t>(begin) % alignof(std::uint64_t))
     throw std::logic_error("the output for an actor client is not a multiple of 8 bytes");
-  const std::uint32_t head[] = {static_cast<std::uint32_t>((1 + segment) * word_bytes), 5, 0,
-                                static_cast<std::uint32_t>(segment)};
-  static_assert(sizeof head == header_words * word_bytes);
-  std::memcpy(begin, head, sizeof head);
-  capnp::FlatMessageBuilder message(kj::arrayPtr(reinterpret_cast<capnp::word*>(begin + sizeof head), segment));
+  write_frame_header(begin, segment);
+  capnp::FlatMessageBuilder message(
+      kj::arrayPtr(reinterpret_cast<capnp::word*>(begin + header_words * word_bytes), segment));
   build(message.initRoot<wire::ToClient>());
   message.requireFilled();
 }
@@ -137,6 +143,27 @@ void actor_translator::write_frame(std::string& out) {
   if (anything()) return;
   forget_collected();
   if (pieces_.capacity() > kept_pieces) std::vector<piece>().swap(pieces_);
+}
+
+/// The last word of a frame without a body is the pointer to the body. Cap'n Proto's builder needs all of a segment in one
+/// buffer, so that pointer and the two sizes are written here.
+void actor_translator::write_shared(std::string_view header, const flow::shared_body& body, flow::output_queue& queue) {
+  std::string without_body(header);
+  commit::set_frame_size(without_body, 0, header.size());
+  collect(without_body);
+  auto& out = queue.tail();
+  const auto at = out.size();
+  write_frame(out);
+  const auto body_words = words(body->size());
+  const auto segment = (out.size() - at) / word_bytes - header_words + body_words;
+  write_frame_header(out.data() + at, segment);
+  constexpr std::uint64_t adjacent_list_of_bytes = 1 | std::uint64_t{2} << 32;
+  constexpr unsigned count_shift = 35;
+  const std::uint64_t pointer = adjacent_list_of_bytes | std::uint64_t{body->size()} << count_shift;
+  std::memcpy(out.data() + out.size() - word_bytes, &pointer, word_bytes);
+  queue.append(body);
+  queue.tail().append(body_words * word_bytes - body->size(), '\0');
+  queue.seal();  // The next frame is built in place, and must be aligned.
 }
 
 void actor_translator::write_welcome(const piece& p, std::string& out) const {

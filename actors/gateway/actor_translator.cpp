@@ -82,6 +82,12 @@ bool actor_translator::begins_with_frame(std::string_view bytes) {
   return h.what == frame_kind && h.zero == 0;
 }
 
+std::size_t actor_translator::frame_size(std::string_view bytes) {
+  header h;
+  std::memcpy(&h, bytes.data(), sizeof h);
+  return sizeof h + h.size;
+}
+
 std::string_view actor_translator::first_frame(std::string_view bytes) {
   header h;
   if (bytes.size() < sizeof h) return {};

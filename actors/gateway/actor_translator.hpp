@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cluster/commit/stream.hpp"
+#include "cluster/flow/output_queue.hpp"
 #include "schema/ids.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -37,6 +38,8 @@ class actor_translator {
 
   // ---- in
   static bool begins_with_frame(std::string_view bytes);
+  /// Of the frame whose header `bytes` begins with, header included.
+  static std::size_t frame_size(std::string_view bytes);
   /// The first frame of `bytes`, header included. Empty: it is not whole yet, or `refused`.
   std::string_view first_frame(std::string_view bytes);
   /// Appends what it asks for, as items of `conn`. False: `refused`, and some of it may have been appended.
@@ -52,6 +55,8 @@ class actor_translator {
   bool anything() const { return next_ < pieces_.size(); }
   /// Appends one frame with what was collected, or the beginning of it (`full_frame`). `out`: a multiple of 8 bytes.
   void write_frame(std::string& out);
+  /// Appends a frame with one response or notification, without copying its body. Nothing may be collected.
+  void write_shared(std::string_view header, const flow::shared_body&, flow::output_queue&);
   void forget_collected() { pieces_.clear(), next_ = 0; }
   static void write_refused(std::string& out, std::string_view why);
   /// Offers no protocol version, so a client that gets this from all its addresses fails its requests instead of retrying.

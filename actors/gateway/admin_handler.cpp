@@ -102,9 +102,7 @@ void admin_handler::print_and_close(connection& conn, const admin::four_letter_w
 }
 
 void admin_handler::send_and_close(connection& conn, std::string text) {
-  flow_.add_output(text.size());
-  conn.out = std::move(text);
-  conn.largest = conn.out.size();
+  conn.out.tail() = std::move(text);
   connections_.close_after_flush(conn);
 }
 

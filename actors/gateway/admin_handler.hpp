@@ -16,9 +16,8 @@ namespace troupe::gateway {
 
 class admin_handler {
  public:
-  admin_handler(port_context& port, gateway_group& group, flow_control& flow, request_batcher& batcher,
-                connection_manager& connections)
-      : port_(port), group_(group), flow_(flow), batcher_(batcher), connections_(connections) {}
+  admin_handler(port_context& port, gateway_group& group, request_batcher& batcher, connection_manager& connections)
+      : port_(port), group_(group), batcher_(batcher), connections_(connections) {}
 
   /// `bytes` begin with the word. Returns how many of them are consumed: none while the word's argument is incomplete.
   std::size_t on_word(connection&, const admin::four_letter_word&, std::string_view bytes);
@@ -33,7 +32,6 @@ class admin_handler {
 
   port_context& port_;
   gateway_group& group_;
-  flow_control& flow_;
   request_batcher& batcher_;
   connection_manager& connections_;
   descriptor_count descriptors_;

@@ -6,6 +6,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -17,10 +18,22 @@ std::int64_t connection::receive(char* to, std::size_t size) {
 }
 
 std::int64_t connection::send_some() {
-  const iovec rest{out.data() + out_at, unsent()};
-  const auto gone = secured ? secured->write(&rest, 1) : ::send(fd.get(), rest.iov_base, rest.iov_len, MSG_NOSIGNAL);
+  constexpr std::size_t max_parts = 16;
+  std::array<std::string_view, max_parts> parts;
+  const auto count = out.peek(parts);
+  std::int64_t gone = 0;
+  if (count == 1 && !secured) {
+    gone = ::send(fd.get(), parts[0].data(), parts[0].size(), MSG_NOSIGNAL);
+  } else {
+    std::array<iovec, max_parts> vectors{};
+    for (std::size_t i = 0; i < count; ++i) vectors[i] = {const_cast<char*>(parts[i].data()), parts[i].size()};
+    msghdr message{};
+    message.msg_iov = vectors.data();
+    message.msg_iovlen = count;
+    gone = secured ? secured->write(vectors.data(), count) : ::sendmsg(fd.get(), &message, MSG_NOSIGNAL);
+  }
   const auto bytes = static_cast<std::size_t>(gone > 0 ? gone : 0);
-  out_at += bytes;
+  out.consume(bytes);
   sent = secured ? secured->bytes_sent() : sent + bytes;
   return gone;
 }

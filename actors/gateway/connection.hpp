@@ -14,6 +14,7 @@
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_stream.hpp"
+#include "cluster/flow/connection.hpp"
 #include "schema/ids.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -64,10 +65,12 @@ class connection_owner {
   ~connection_owner() = default;
 };
 
-class connection final : public io::fd_handler {
+class connection final : public io::fd_handler, public flow::connection {
  public:
-  connection(connection_owner& owner, conn_id id, unique_fd fd, io::peer_name peer)
-      : id(id), fd(std::move(fd)), peer(std::move(peer)), owner_(owner) {}
+  connection(connection_owner& owner, conn_id given, unique_fd fd, io::peer_name peer)
+      : fd(std::move(fd)), peer(std::move(peer)), owner_(owner) {
+    id = given;
+  }
   void on_ready(int, std::uint32_t events) override { owner_.on_connection_ready(*this, events); }
 
   enum class phase : std::uint8_t {
@@ -78,40 +81,24 @@ class connection final : public io::fd_handler {
     lingering,  ///< our side is shut; what the client still says is thrown away
   };
 
-  const conn_id id;
   unique_fd fd;
   std::unique_ptr<io::tls_stream> secured;  ///< null: the client speaks no TLS, or nothing more is said
   const io::peer_name peer;
   std::string certificate;  ///< the subject of that which its client has shown; empty: none
   phase state = phase::fresh;
-  bool opened = false;           ///< the commit actor knows of it
-  bool paused = false;           ///< not read: a bound was reached
-  bool dirty = false;            ///< in the list of those to flush
-  bool waiting = false;          ///< in the list of those that a bound over all connections stopped
-  bool unheard = false;          ///< in the list of those whose pings may lie unread
-  bool throttled = false;        ///< the commit actor holds its requests for a tenant's rate
-  bool refused = false;          ///< closed for a bound or a bad frame
-  bool only_word = false;        ///< beyond the bounds: it may ask a four-letter word, and nothing else
-  std::uint32_t events = 0;      ///< what epoll was last told
-  bool is_paced = false;         ///< the watch notifier waits for msg::drained
-  bool has_large_frame = false;  ///< complete, and waiting for room among the outstanding requests
+  bool opened = false;       ///< the commit actor knows of it
+  bool dirty = false;        ///< in the list of those to flush
+  bool refused = false;      ///< closed for a bound or a bad frame
+  bool only_word = false;    ///< beyond the bounds: it may ask a four-letter word, and nothing else
+  std::uint32_t events = 0;  ///< what epoll was last told
+  bool is_paced = false;     ///< the watch notifier waits for msg::drained
   bool has_small_send_buffer = false;
-  enum class frame_turn : std::uint8_t { none, wanted, given };
-  frame_turn turn = frame_turn::none;  ///< for the rest of a large frame (large_frame_turns.hpp)
-  std::string in, out;
+  std::string in;
   std::unique_ptr<actor_translator> translator;  ///< of the actor port's connections
   std::unique_ptr<keeper_framing> keeper;        ///< of a ClickHouse client whose frames are not ZooKeeper's
-  std::size_t out_at = 0;                        ///< sent of `out`
-  std::size_t largest = 0;                       ///< piece in `out`: the bounds are for what piles up beside it
   std::uint64_t sent = 0, taken = 0;             ///< bytes: to the socket; by the client, as of the last look
-  std::size_t outstanding = 0, outstanding_bytes = 0;
-  std::size_t held = 0;  ///< replies that are ready behind what the client's subscriptions are told first
   unanswered_requests requests;
   turn_share share;
-  /// A reply's size, by the largest of the last ones: thirty bytes of request may ask for a megabyte. At first a guess, so that
-  /// a connection whose replies nobody has seen begins with few requests at a time: what they bring stays below max_output even
-  /// if they follow some small ones and ask for a megabyte each.
-  std::size_t reply_bytes = 256 << 10;
 
   /// As ::recv.
   std::int64_t receive(char* to, std::size_t size);
@@ -136,18 +123,12 @@ class connection final : public io::fd_handler {
     asked_session = requested;
   }
 
-  std::size_t unsent() const { return out.size() - out_at; }
-  std::size_t unanswered() const { return outstanding + held; }
-  std::size_t expected_output() const { return unsent() + unanswered() * reply_bytes; }
-
   admin::connection_stats stats;
   std::int64_t established_ms = 0;  ///< wall clock
-  std::int64_t heard_ms = 0;        ///< monotonic: the last time that it sent anything
   session_id session = 0;
   session_id asked_session = 0;  ///< that its client wanted to go on with
-  std::int32_t timeout_ms = 0;
-  std::int64_t paused_ms = 0;  ///< monotonic: since when it is not read
-  std::string end;             ///< why it is over
+  std::int64_t paused_ms = 0;    ///< monotonic: since when it is not read
+  std::string end;               ///< why it is over
 
  private:
   connection_owner& owner_;

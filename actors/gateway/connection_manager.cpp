@@ -132,7 +132,6 @@ void connection_manager::enter_phase(connection& conn, phase next) {
 void connection_manager::close_after_flush(connection& conn) {
   detach_from_session(conn);
   enter_phase(conn, phase::closing);
-  flow_.remove_input(conn.in.size());
   std::string().swap(conn.in);
   schedule_flush(conn);
 }
@@ -149,7 +148,6 @@ void connection_manager::linger(connection& conn) {
 void connection_manager::drop(connection& conn) {
   detach_from_session(conn);
   conn.end_tls();
-  flow_.remove_output(conn.unsent());
   if (group_.is_first()) {
     limits_.remove(conn.peer.address, conn.only_word);
   } else {
@@ -166,16 +164,13 @@ void connection_manager::refuse(connection& conn, const std::string& reason) {
 void connection_manager::refuse_with_reply(connection& conn, const std::string& reason) {
   if (!conn.translator->understood()) return refuse(conn, reason);
   record_refusal(conn, reason);
-  const auto size_before = conn.out.size();
-  actor_translator::write_refused(conn.out, reason);
-  flow_.add_output(conn.out.size() - size_before);
+  actor_translator::write_refused(conn.out.tail(), reason);
   close_after_flush(conn);
 }
 
 void connection_manager::refuse_wrong_port(connection& conn) {
   record_refusal(conn, "it speaks the actor protocol; give that client the actor-port");
-  actor_translator::write_wrong_port(conn.out);
-  flow_.add_output(conn.out.size());
+  actor_translator::write_wrong_port(conn.out.tail());
   close_after_flush(conn);
 }
 
@@ -190,8 +185,7 @@ void connection_manager::record_refusal(connection& conn, const std::string& rea
 
 /// After this the commit actor gets nothing more from the connection, and its outstanding requests no longer count.
 void connection_manager::detach_from_session(connection& conn) {
-  flow_.remove_requests(conn, conn.outstanding, conn.outstanding_bytes);
-  conn.held = 0;
+  flow_.forget(conn);
   conn.requests = {};
   if (!conn.opened) return;
   conn.opened = false;
@@ -201,7 +195,7 @@ void connection_manager::detach_from_session(connection& conn) {
 
 /// Destroys the connection, except for its socket.
 unique_fd connection_manager::release(connection& conn) {
-  flow_.remove_input(conn.in.size());
+  flow_.forget(conn);
   port_.loop.unwatch(conn.fd.get());
   auto fd = std::move(conn.fd);
   table_.erase(conn.id);
@@ -247,7 +241,7 @@ void connection_manager::release_idle_buffers() {
   constexpr std::size_t slots_per_tick = 1'000;
   constexpr std::size_t max_idle_capacity = 16 << 10;
   table_.sweep(slots_per_tick, [](connection& conn) {
-    if (conn.out.empty() && conn.out.capacity() > max_idle_capacity) std::string().swap(conn.out);
+    conn.out.release_capacity_above(max_idle_capacity);
     if (conn.in.empty() && conn.in.capacity() > max_idle_capacity) std::string().swap(conn.in);
     conn.requests.give_back();
   });

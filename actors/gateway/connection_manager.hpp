@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/gateway/connection.hpp"
 #include "actors/gateway/connection_limits.hpp"
 #include "actors/gateway/connection_table.hpp"
-#include "actors/gateway/flow_control.hpp"
 #include "actors/gateway/gateway_group.hpp"
 #include "actors/gateway/request_batcher.hpp"
 

@@ -1,5 +1,6 @@
 #include "actors/gateway/gateway.hpp"
 
+#include <spdlog/fmt/fmt.h>
 #include <sys/epoll.h>
 
 #include <caf/actor_cast.hpp>
@@ -26,8 +27,17 @@ void check_options(const options& opts) {
     throw std::logic_error("max_frame " + std::to_string(opts.max_frame) + " is over " + std::to_string(largest_frame));
 }
 
+const char* text_of(flow::stall kind) {
+  if (kind == flow::stall::output) return "the client does not read its replies";
+  if (kind == flow::stall::input) return "the client does not finish its request";
+  return "its large requests wait for tenants' rates (see `troupe limit`)";
+}
+
 /// Passes messages and the events of the loop to its parts. Each part uses only those declared before it.
-class gateway_actor final : public io::pinned_actor, public io::turn_hook, public connection_owner {
+class gateway_actor final : public io::pinned_actor,
+                            public io::turn_hook,
+                            public connection_owner,
+                            public flow::transport {
  public:
   /// `load` is null if one thread serves the port.
   gateway_actor(caf::actor_config& cfg, io::io_thread* loop, io::listener listener, options opts, node_stats* stats,
@@ -35,15 +45,16 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
       : pinned_actor(cfg, loop),
         port_{*loop, std::move(opts), *stats, stats->of_clients.at(thread), thread},
         group_(port_),
-        flow_(port_.opts, port_.counters, thread, std::move(load)),
-        batcher_(flow_),
+        load_(std::move(load)),
+        flow_(port_.opts, *this, load_ ? load_->threads() : 1),
+        batcher_(port_, flow_),
         connections_(port_, *this, group_, flow_, batcher_),
         acceptor_(port_, std::move(listener),
                   [this](unique_fd fd, io::peer_name peer) {
                     if (port_.opts.detect_tls) return port_.opts.detect_tls(std::move(fd), std::move(peer));
                     connections_.admit(std::move(fd), std::move(peer));
                   }),
-        admin_(port_, group_, flow_, batcher_, connections_),
+        admin_(port_, group_, batcher_, connections_),
         reader_(port_, flow_, batcher_, connections_, admin_),
         writer_(port_, flow_, connections_, reader_) {
     check_options(port_.opts);
@@ -56,25 +67,19 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     port_.loop.add_hook(this);
     port_.loop.subscribe_tick(caf::actor_cast<caf::actor>(this), tick_ms);
     return gateway_inbox::receive(
-        [this](boxed<delivery_batch>& batch) { writer_.deliver(batch->bytes, batch->items); },
-        [this](boxed<msg::dealt_deliveries>& part) { writer_.deliver(*part->bytes, part->items); },
+        [this](boxed<delivery_batch>& batch) { writer_.deliver(batch->bytes, batch->items, batch->bodies); },
+        [this](boxed<msg::dealt_deliveries>& part) { writer_.deliver(*part->bytes, part->items, part->bodies); },
         [this](boxed<msg::tick>& tick) { on_tick(tick->now_ms); },
         [this](boxed<msg::role>& role) { on_role(role->what); },
         [this](boxed<msg::throttled>& changes) {
-          for (const auto& change : changes->list) {
-            reader_.set_throttled(change.conn, change.is_throttled);
-            if (change.is_throttled) writer_.on_throttled(change.conn);
-          }
+          for (const auto& change : changes->list) reader_.on_delayed(change);
         },
         [this](boxed<reloaded>& fresh) { on_reloaded(*fresh); }, [this](boxed<adopted>& conn) { adopt(*conn); },
         [this](boxed<io::listener>& next) { acceptor_.replace_listener(std::move(*next)); },
         [this](boxed<departed>& gone) { connections_.on_departed(*gone); },
         [this](boxed<msg::report>& report) { admin_.on_report(std::move(report)); },
         [this](boxed<start>& wiring) { on_start(*wiring); },
-        [this](boxed<msg::free_memory>& free) {
-          free_memory_ = *free;
-          flow_.fit_to_free_memory(free_memory_);
-        });
+        [this](boxed<msg::free_memory>& free) { flow_.on_pool(free->pool, free->request_bytes, free->voters_bytes); });
   }
 
   void on_exit() override {
@@ -82,7 +87,7 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
     port_.loop.unsubscribe_tick(address());
     acceptor_.stop();
     connections_.close_all();
-    flow_.clear();
+    port_.publish_outstanding(0);
     batcher_.set_commit_actor({});
     port_.self = {};
     port_.notifier = {};
@@ -120,12 +125,12 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   void on_tick(std::int64_t now_ms) {
     acceptor_.on_tick();
     connections_.expire(now_ms);
-    reader_.keep_paused_sessions_alive();
-    writer_.send_keep_alives();
     connections_.release_idle_buffers();
-    flow_.fit_to_free_memory(free_memory_);
-    buffer_memory_.on_tick(resources_, flow_.buffered_bytes());
-    writer_.close_stalled_readers();
+    const auto waiting_before = flow_.waiting_for_memory();
+    flow_.on_tick(now_ms);
+    port_.stats.connections_waiting += flow_.waiting_for_memory() - waiting_before;
+    request_memory_.on_tick(resources_, flow_.request_bytes());
+    event_memory_.on_tick(resources_, flow_.event_bytes());
   }
 
   void on_reloaded(const reloaded& fresh) {
@@ -161,18 +166,49 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   }
 
   void before_wait() override {
-    flow_.read_other_threads();
-    if (reader_.has_waiting()) reader_.resume_waiting();
+    const auto others = load_ ? load_->of_others(port_.thread) : flow::request_load{};
+    flow_.on_other_threads(others);
+    flow_.resume_waiting(port_.loop.now_ms());
     writer_.flush_scheduled();
-    reader_.resume_large_frames();
+    flow_.report_sent();
     batcher_.send();
-    flow_.notify_other_threads(reader_.has_waiting());
-    buffer_memory_.on_step(resources_, flow_.buffered_bytes());
+    if (load_) load_->tell(port_.thread, flow_.load());
+    if (others.waits && flow_.has_room_at_port()) load_->wake_waiting(port_.thread);
+    request_memory_.on_step(resources_, flow_.request_bytes());
+    event_memory_.on_step(resources_, flow_.event_bytes());
     if (reader_.has_queued()) port_.loop.defer([] {});  // keeps the loop from sleeping
+  }
+
+  // ---- flow::transport
+
+  flow::connection* find_open(conn_id id) override {
+    auto* conn = connections_.find(id);
+    return conn && conn->state <= connection::phase::open ? conn : nullptr;
+  }
+  bool takes_output(flow::connection& state) override {
+    auto& conn = *connections_.find(state.id);
+    return conn.poll_output_progress() || conn.all_output_taken();
+  }
+  void report_alive(flow::connection& conn) override {
+    if (connections_.find(conn.id)->opened) batcher_.add_event(conn.id, request_batch::kind::alive);
+  }
+  void report_sent(flow::connection& conn, std::size_t bytes) override {
+    batcher_.add_event(conn.id, request_batch::kind::sent, bytes);
+  }
+  void read_on(flow::connection& conn) override { reader_.resume(*connections_.find(conn.id)); }
+  void send_keep_alive(flow::connection& conn) override { writer_.send_keep_alive(conn.id); }
+  void close_stalled(flow::connection& conn, flow::stall kind) override {
+    ++port_.stats.connections_stalled;
+    connections_.refuse(
+        *connections_.find(conn.id),
+        fmt::format(
+            "{}: no progress for {} s, while other clients need its memory; check the client, or raise `memory`",
+            text_of(kind), flow_.pool().sizes.stall_ms / 1000));
   }
 
   port_context port_;
   gateway_group group_;
+  const std::shared_ptr<port_load> load_;
   flow_control flow_;
   request_batcher batcher_;
   connection_manager connections_;
@@ -181,8 +217,8 @@ class gateway_actor final : public io::pinned_actor, public io::turn_hook, publi
   request_reader reader_;
   reply_writer writer_;
   resources_inbox resources_;
-  actors::memory_reporter buffer_memory_{&health::memory_use::buffers};
-  msg::free_memory free_memory_;
+  actors::memory_reporter request_memory_{&health::memory_use::requests};
+  actors::memory_reporter event_memory_{&health::memory_use::unsent_events};
   std::int64_t leaderless_since_us_ = 0;  ///< 0 while there is a leader
 };
 

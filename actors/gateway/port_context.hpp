@@ -9,8 +9,11 @@
 #include "actors/inboxes.hpp"
 #include "actors/io/io_thread.hpp"
 #include "actors/io/rate_limit.hpp"
+#include "cluster/flow/flow_control.hpp"
 
 namespace troupe::gateway {
+
+using flow::flow_control;
 
 struct port_context {
   io::io_thread& loop;
@@ -21,9 +24,21 @@ struct port_context {
   gateway_inbox self{};  ///< keeps the actor alive while the loop points at it
   notifier_inbox notifier{};
   io::rate_limit refusal_log{};
+  std::size_t published_outstanding = 0;
+
+  /// Updates the metric by a difference, because the thread may serve another port too.
+  void publish_outstanding(std::size_t requests) {
+    counters.outstanding = counters.outstanding + requests - std::exchange(published_outstanding, requests);
+  }
 
   /// Clients must not be able to fill the server log.
   bool may_log_refusal() { return refusal_log.is_due(loop.now_ms()); }
 };
+
+/// An empty buffer with more capacity than this is released. Such capacity is outside the pool.
+inline std::size_t kept_capacity(const flow_control& flow, std::size_t usual_bytes) {
+  const auto& pool = flow.pool();
+  return pool.capacity < 32 * flow::mib || pool.is_short() ? std::size_t{4} << 10 : usual_bytes;
+}
 
 }  // namespace troupe::gateway

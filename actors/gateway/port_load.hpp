@@ -9,19 +9,9 @@
 
 #include "actors/io/io_thread.hpp"
 #include "base/relaxed.hpp"
+#include "cluster/flow/flow_control.hpp"
 
 namespace troupe::gateway {
-
-/// Of one gateway, or of several together.
-struct held_for_clients {
-  std::size_t outstanding = 0, outstanding_bytes = 0;  ///< requests without a reply
-  std::size_t partial = 0;                             ///< bytes of what is no whole frame yet, or waits
-  std::size_t unsent = 0;                              ///< bytes of output
-  bool waits = false;                                  ///< a connection is not read because of all others
-  std::size_t throttled = 0;                           ///< of `outstanding`: they wait for a tenant's rate
-
-  std::size_t unthrottled() const { return outstanding - throttled; }
-};
 
 class port_load {
  public:
@@ -30,24 +20,20 @@ class port_load {
   }
   std::size_t threads() const { return parts_.size(); }
 
-  void tell(std::size_t thread, const held_for_clients& now) {
+  void tell(std::size_t thread, const flow::request_load& now) {
     auto& own = parts_[thread];
-    own.outstanding = now.unthrottled();
-    own.outstanding_bytes = now.outstanding_bytes;
-    own.partial = now.partial;
-    own.unsent = now.unsent;
+    own.outstanding = now.requests;
+    own.outstanding_bytes = now.bytes;
     own.waits = now.waits;
   }
 
-  held_for_clients of_others(std::size_t thread) const {
-    held_for_clients sum;
+  flow::request_load of_others(std::size_t thread) const {
+    flow::request_load sum;
     for (std::size_t i = 0; i < parts_.size(); ++i) {
       if (i == thread) continue;
       const auto& one = parts_[i];
-      sum.outstanding += one.outstanding;
-      sum.outstanding_bytes += one.outstanding_bytes;
-      sum.partial += one.partial;
-      sum.unsent += one.unsent;
+      sum.requests += one.outstanding;
+      sum.bytes += one.outstanding_bytes;
       sum.waits |= one.waits;
     }
     return sum;
@@ -62,7 +48,7 @@ class port_load {
  private:
   struct alignas(64) part {
     io::io_thread* loop = nullptr;
-    relaxed<std::size_t> outstanding, outstanding_bytes, partial, unsent;
+    relaxed<std::size_t> outstanding, outstanding_bytes;
     relaxed<bool> waits;
   };
   std::deque<part> parts_;

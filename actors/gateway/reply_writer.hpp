@@ -6,8 +6,6 @@
 #include <vector>
 
 #include "actors/gateway/connection_manager.hpp"
-#include "actors/gateway/keep_alives.hpp"
-#include "actors/gateway/output_backlogs.hpp"
 #include "actors/gateway/request_reader.hpp"
 #include "actors/gateway/request_tracker.hpp"
 
@@ -16,28 +14,22 @@ namespace troupe::gateway {
 class reply_writer {
  public:
   using items = std::vector<delivery_batch::item>;
+  using bodies = std::vector<flow::shared_body>;
 
   reply_writer(port_context& port, flow_control& flow, connection_manager& connections, request_reader& reader)
       : port_(port), flow_(flow), connections_(connections), reader_(reader), tracker_(port, flow) {}
 
   /// Call it from the message's handler: the message's sender gets the msg::drained of paced items.
-  void deliver(const std::string& bytes, const items&);
+  void deliver(const std::string& bytes, const items&, const bodies&);
   void flush(connection&);
   void flush_scheduled();
-  /// At each tick. Output can pass its limit without a reply on this thread: the limit shrinks, or another thread adds.
-  void close_stalled_readers();
-  void on_throttled(conn_id);
-  /// At each tick.
-  void send_keep_alives();
+  void send_keep_alive(conn_id);
 
  private:
-  void deliver_to_zookeeper_clients(const std::string& bytes, const items&);
-  void deliver_to_actor_clients(const std::string& bytes, const items&);
+  void deliver_to_zookeeper_clients(const std::string& bytes, const items&, const bodies&);
+  void deliver_to_actor_clients(const std::string& bytes, const items&, const bodies&);
   void write_collected_frames(connection&);
-  void on_output_added(connection&, std::size_t bytes);
   void close(connection&, delivery_batch::limit exceeded);
-  void enforce_output_limits(conn_id grown);
-  void close_for_total_output(connection&);
   void count_sent(connection&);
 
   port_context& port_;
@@ -45,8 +37,6 @@ class reply_writer {
   connection_manager& connections_;
   request_reader& reader_;
   request_tracker tracker_;
-  keep_alives keep_alives_;
-  output_backlogs backlogs_{flow_.negligible_output()};
   // These are members only to keep their capacity.
   std::vector<conn_id> flushing_;
   std::vector<conn_id> collecting_;  ///< actor clients whose translators hold items of the current delivery

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/gateway/flow_control.hpp"
 #include "actors/gateway/port_context.hpp"
 #include "actors/messages.hpp"
 
@@ -16,7 +15,7 @@ namespace troupe::gateway {
 
 class request_batcher {
  public:
-  explicit request_batcher(flow_control& flow) : flow_(flow) {}
+  request_batcher(port_context& port, flow_control& flow) : port_(port), flow_(flow) {}
 
   void set_commit_actor(commit_inbox commit) { commit_ = std::move(commit); }
   const commit_inbox& commit_actor() const { return commit_; }
@@ -39,9 +38,9 @@ class request_batcher {
   }
 
   /// Adds an item without bytes. It never sends the batch, so a caller may be in the middle of filling that.
-  void add_event(conn_id conn, request_batch::kind what) {
+  void add_event(conn_id conn, request_batch::kind what, std::size_t sent_bytes = 0) {
     if (!batch_) batch_ = std::make_shared<request_batch>();
-    batch_->items.push_back({conn, what, 0, 0});
+    batch_->items.push_back({conn, what, 0, 0, static_cast<std::uint32_t>(sent_bytes)});
   }
 
   /// Takes back what was added since the batch had these sizes.
@@ -53,12 +52,13 @@ class request_batcher {
 
   void send() {
     if (!batch_) return;
-    last_size_ = batch_->bytes.size();
-    flow_.publish_outstanding();
+    if (!batch_->bytes.empty()) last_size_ = batch_->bytes.size();
+    port_.publish_outstanding(flow_.outstanding());
     commit_.send(boxed<request_batch>{std::exchange(batch_, nullptr)});
   }
 
  private:
+  port_context& port_;
   flow_control& flow_;
   commit_inbox commit_;
   std::shared_ptr<request_batch> batch_;

@@ -11,16 +11,10 @@ namespace troupe::gateway {
 namespace {
 
 using phase = connection::phase;
-using frame_turn = connection::frame_turn;
 
 constexpr std::size_t length_size = 4;        ///< of the field that precedes a frame
 constexpr std::size_t kept_input = 64 << 10;  ///< an empty buffer with more capacity than this is released
 constexpr std::size_t small_read = scratch_size / 16;
-constexpr const char* too_much_input =
-    "the memory for unfinished requests is full, and this connection holds the most; check the client, or raise "
-    "`memory`";
-constexpr const char* too_much_throttled =
-    "the requests that wait for tenants' rates take too much memory; see `troupe limit`, or raise `memory`";
 
 zk::op opcode_of(std::string_view request) {
   jute::reader in(request);
@@ -63,13 +57,8 @@ void request_reader::receive(connection& conn) {
   port_.counters.bytes_received = port_.counters.bytes_received + bytes.size();
   if (conn.in.empty()) return consume(conn, bytes);
   conn.in.append(bytes);
-  flow_.add_input(bytes.size());
-  if (!flow_.exceeds_frame_limit(conn)) return resume(conn);
-  if (!flow_.knows_frame_limit()) return wait_for_frame_limit(conn);
-  ++port_.stats.frames_refused;
-  connections_.refuse(conn, fmt::format("sent a request of more than {} KiB, for which one of the nodes has too "
-                                        "little free memory; raise `memory`, or send smaller requests",
-                                        flow_.frame_limit() >> 10));
+  flow_.set_input(conn, conn.in.size());
+  resume(conn);
 }
 
 void request_reader::consume(connection& conn, std::string_view bytes) {
@@ -77,27 +66,15 @@ void request_reader::consume(connection& conn, std::string_view bytes) {
   const auto rest = bytes.substr(read_frames(conn, bytes));
   if (rest.empty() || !connections_.find(id) || conn.state > phase::open) return;
   conn.in.assign(rest);
-  flow_.add_input(rest.size());
-  pace_large_frame(conn, false);
-  if (flow_.exceeds_input_limit()) enforce_input_limit();
+  flow_.set_input(conn, rest.size());
+  reserve_unfinished_frame(conn);
 }
 
 /// What cannot be taken at once stays in the kernel's buffer, where it slows the client down.
 std::size_t request_reader::read_size(const connection& conn) const {
-  if (conn.throttled || flow_.nears_input_limit()) return small_read;
+  const bool is_reserved = conn.reserved_bytes >= conn.in.size() + scratch_size;
+  if (!is_reserved && (conn.is_delayed() || !flow_.has_room_for_input())) return small_read;
   return turns_.keeps_turns_short() ? scratch_size / 4 : scratch_size;
-}
-
-/// The connection that has just passed the limit may hold a few bytes only.
-void request_reader::enforce_input_limit() {
-  if (!flow_.has_most_input()) return;  // another thread closes one at its next read
-  connection* largest = nullptr;
-  connections_.table().for_each([&](connection& conn) {
-    if (!largest || flow_.share_of_input(conn) > flow_.share_of_input(*largest)) largest = &conn;
-  });
-  if (!largest) return;
-  if (!largest->throttled) ++port_.stats.frames_refused;
-  connections_.refuse(*largest, largest->throttled ? too_much_throttled : too_much_input);
 }
 
 // ---- Framing
@@ -248,91 +225,51 @@ void request_reader::serve_queued() {
 // ---- Large frames
 
 bool request_reader::waits_with_large_frame(connection& conn, std::size_t frame_size) {
-  if (frame_size < flow_control::large_frame_bytes) return false;
-  conn.has_large_frame = true;
-  conn.has_large_frame = flow_.is_full_for(conn);
-  if (conn.has_large_frame) pause(conn);
-  return conn.has_large_frame;
+  if (!flow_.holds_back(conn, frame_size)) return false;
+  pause(conn);
+  return true;
 }
 
 /// Called after the complete frames of the buffered input were taken, as far as the limits allow.
-void request_reader::pace_large_frame(connection& conn, bool has_consumed) {
-  if (has_consumed && conn.turn == frame_turn::given) {
-    large_frames_.end_turn(conn.id);
-    conn.turn = frame_turn::none;
+void request_reader::reserve_unfinished_frame(connection& conn) {
+  if (conn.paused || conn.share.is_queued || conn.in.size() < 2 * length_size) return;
+  const std::size_t size = conn.translator ? actor_translator::frame_size(conn.in)
+                                           : length_size + static_cast<std::uint32_t>(jute::reader(conn.in).i32());
+  const auto verdict = flow_.reserve_frame(conn, size, port_.loop.now_ms());
+  if (verdict == flow_control::verdict::wait) return pause(conn);
+  if (verdict == flow_control::verdict::go_on) {
+    if (conn.reserved_bytes > scratch_size) conn.in.reserve(size + scratch_size);  // Doubling would take more.
+    return;
   }
-  if (conn.turn != frame_turn::none || conn.paused || conn.share.is_queued) return;
-  if (conn.in.size() < small_read || !flow_.is_memory_short()) return;
-  conn.turn = frame_turn::wanted;
-  large_frames_.enqueue(conn.id);
-  pause(conn);
-}
-
-void request_reader::wait_for_frame_limit(connection& conn) {
-  large_frames_.end_turn(conn.id);
-  conn.turn = frame_turn::wanted;
-  waiting_for_frame_limit_.push_back(conn.id);
-  pause(conn);
-}
-
-void request_reader::resume_large_frames() {
-  if (!waiting_for_frame_limit_.empty() && flow_.knows_frame_limit()) {
-    for (const auto id : std::exchange(waiting_for_frame_limit_, {})) large_frames_.enqueue(id);
-  }
-  const auto is_paused = [&](conn_id id) {
-    const auto* conn = connections_.find(id);
-    return conn != nullptr && conn->state == phase::open && conn->paused && flow_.is_full_for(*conn);
-  };
-  while (large_frames_.has_waiting()) {
-    const auto id = large_frames_.begin_turn(flow_.max_large_frames(), port_.loop.now_ms(), is_paused);
-    if (!id) return;
-    auto* conn = connections_.find(*id);
-    if (conn == nullptr) {
-      large_frames_.end_turn(*id);
-      continue;
-    }
-    conn->turn = frame_turn::given;
-    resume(*conn);
-  }
+  ++port_.stats.frames_refused;
+  connections_.refuse(conn, fmt::format("sent a request of more than {} KiB, for which one of the nodes has too "
+                                        "little free memory; raise `memory`, or send smaller requests",
+                                        flow_.frame_limit() >> 10));
 }
 
 // ---- Back-pressure
 
-void request_reader::set_throttled(conn_id id, bool throttled) {
-  auto* conn = connections_.find(id);
+void request_reader::on_delayed(const commit::throttle_change& change) {
+  auto* conn = connections_.find(change.conn);
   if (!conn || conn->state != phase::open) return;
-  flow_.set_throttled(*conn, throttled);
+  flow_.set_delayed(*conn, change.for_memory, change.is_throttled, port_.loop.now_ms());
   if (conn->paused) {
-    resume(*conn);
+    connections_.schedule_flush(*conn);  // That resumes it, unless a later change delays it again.
   } else if (flow_.must_pause(*conn)) {
     pause(*conn);
   }
-  if (throttled && flow_.exceeds_input_limit()) enforce_input_limit();
 }
 
 void request_reader::pause(connection& conn) {
-  conn.paused = true;
   conn.paused_ms = port_.loop.now_ms();
-  if (!conn.unheard) {
-    conn.unheard = true;
-    unheard_.push_back(conn.id);
-  }
+  flow_.pause(conn, conn.paused_ms);
   connections_.update_events(conn);
-  if (flow_.is_full_for(conn)) wait_for_room(conn);
-}
-
-void request_reader::wait_for_room(connection& conn) {
-  if (conn.waiting) return;
-  (flow_.may_use_reserve(conn) ? waiting_for_reserve_ : waiting_).push_back(conn.id);
-  conn.waiting = true;
 }
 
 void request_reader::resume(connection& conn) {
-  if (conn.state > phase::open || conn.share.is_queued || conn.turn == frame_turn::wanted) return;
+  if (conn.state > phase::open || conn.share.is_queued) return;
   if (conn.paused) {
-    if (!flow_.has_drained(conn)) return;
-    if (flow_.is_full_for(conn)) return wait_for_room(conn);
-    conn.paused = false;
+    if (!flow_.try_unpause(conn, port_.loop.now_ms())) return;
     const auto paused_for_ms = port_.loop.now_ms() - conn.paused_ms;
     if (paused_for_ms >= port_.opts.slow_request_ms)
       port_.stats.events.add(recent_event::kind::session, conn.session,
@@ -345,46 +282,12 @@ void request_reader::resume(connection& conn) {
     const auto consumed = read_frames(conn, conn.in);
     if (!connections_.find(id) || conn.state > phase::open) return;
     conn.in.erase(0, consumed);
-    if (consumed >= flow_control::large_frame_bytes && flow_.is_memory_short()) conn.in.shrink_to_fit();
-    flow_.remove_input(consumed);
-    if (conn.in.empty() && conn.in.capacity() > (flow_.is_memory_short() ? kept_if_short : kept_input))
-      std::string().swap(conn.in);
-    pace_large_frame(conn, consumed != 0);
+    flow_.set_input(conn, conn.in.size());
+    if (consumed > kept_capacity(flow_, 2 * scratch_size)) conn.in.shrink_to_fit();
+    if (conn.in.empty() && conn.in.capacity() > kept_capacity(flow_, kept_input)) std::string().swap(conn.in);
   }
   connections_.update_events(conn);
-  if (!conn.in.empty() && flow_.exceeds_input_limit()) enforce_input_limit();
-}
-
-void request_reader::resume_waiting() {
-  resume_waiting(waiting_for_reserve_);
-  resume_waiting(waiting_);
-}
-
-/// First come, first served: a connection that fills the room again goes to the end of the queue.
-void request_reader::resume_waiting(std::deque<conn_id>& queue) {
-  for (auto left = queue.size(); left > 0; --left) {
-    auto* conn = connections_.find(queue.front());
-    if (conn && flow_.is_full_for(*conn)) return;
-    queue.pop_front();
-    if (!conn) continue;
-    conn->waiting = false;
-    resume(*conn);
-  }
-}
-
-/// The pings of a paused connection stay unread for as long as a slow link needs for the replies, and the session must
-/// not expire meanwhile. A client is alive if it has taken bytes since the last tick, or has taken all and waits.
-void request_reader::keep_paused_sessions_alive() {
-  std::erase_if(unheard_, [&](conn_id id) {
-    auto* conn = connections_.find(id);
-    if (!conn) return true;
-    if (!conn->paused || conn->state != phase::open) {
-      conn->unheard = false;
-      return true;
-    }
-    if (conn->poll_output_progress() || conn->all_output_taken()) batcher_.add_event(id, request_batch::kind::alive);
-    return false;
-  });
+  reserve_unfinished_frame(conn);
 }
 
 }  // namespace troupe::gateway

@@ -33,7 +33,8 @@ bool is_update(zk::op op) {
 
 }  // namespace
 
-void request_tracker::on_reply(connection& conn, std::string_view frame, std::int64_t now_us) {
+void request_tracker::on_reply(connection& conn, std::string_view frame, const flow::shared_body& body,
+                               std::int64_t now_us) {
   jute::reader in(frame);
   in.i32();  // the length
   const bool is_connect_response = conn.session == 0;
@@ -46,9 +47,10 @@ void request_tracker::on_reply(connection& conn, std::string_view frame, std::in
   } else {
     complete_oldest(conn, now_us, error == 0 ? zxid : 0);
   }
-  conn.reply_bytes = std::max(frame.size(), conn.reply_bytes - conn.reply_bytes / 64);
-  conn.share.on_reply(frame.size());
-  port_.counters.responses.add(static_cast<std::int64_t>(frame.size()));
+  flow_control::on_reply(conn, frame.size(), body, now_us / 1000);
+  const auto bytes = frame.size() + (body ? body->size() : 0);
+  conn.share.on_reply(bytes);
+  port_.counters.responses.add(static_cast<std::int64_t>(bytes));
   conn.stats.last_response_ms = now_us / 1000;
   if (is_connect_response) return on_connect_response(conn, in);
   if (xid > 0) conn.stats.last_xid = xid;
@@ -58,7 +60,7 @@ void request_tracker::on_reply(connection& conn, std::string_view frame, std::in
 
 void request_tracker::on_reply_held(connection& conn, std::int64_t now_us) {
   complete_oldest(conn, now_us, 0);
-  ++conn.held;
+  flow_.on_reply_held(conn, now_us / 1000);
 }
 
 void request_tracker::complete_oldest(connection& conn, std::int64_t now_us, zxid_t zxid) {

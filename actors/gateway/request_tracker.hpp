@@ -7,7 +7,6 @@
 #include <string_view>
 
 #include "actors/gateway/connection.hpp"
-#include "actors/gateway/flow_control.hpp"
 #include "actors/gateway/port_context.hpp"
 
 namespace troupe::gateway {
@@ -17,7 +16,7 @@ class request_tracker {
   request_tracker(port_context& port, flow_control& flow) : port_(port), flow_(flow) {}
 
   /// `frame` includes its length.
-  void on_reply(connection&, std::string_view frame, std::int64_t now_us);
+  void on_reply(connection&, std::string_view frame, const flow::shared_body&, std::int64_t now_us);
   /// The reply is ready, but follows later, after the notifications of a subscription.
   void on_reply_held(connection&, std::int64_t now_us);
 

@@ -29,7 +29,7 @@
 #include "actors/http/worker_pool.hpp"
 #include "actors/io/socket.hpp"
 #include "base/printable.hpp"
-#include "cluster/health/request_size_limit.hpp"
+#include "cluster/flow/memory_pool.hpp"
 #include "cluster/status/member_rules.hpp"
 
 namespace troupe::http {
@@ -318,7 +318,7 @@ struct server::impl {
   // ---- ports
 
   std::size_t fitting_request_bytes() const {
-    return std::max(of_node.stats->request_limit_bytes.load(), health::request_size_limit::least_bytes);
+    return std::max(of_node.stats->request_limit_bytes.load(), flow::always_fitting_request_bytes);
   }
 
   port::options port_options(const char* name, route (impl::*choose)(const request&)) {

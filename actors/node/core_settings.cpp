@@ -125,7 +125,6 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   s.limits = c.limits;
   if (c.write_window_bytes != 0) s.write_window_bytes = c.write_window_bytes;
   if (c.memory_bytes != 0) s.max_queued_write_bytes = std::min(s.max_queued_write_bytes, c.memory_bytes / 4);
-  fit_to_memory(s, c.memory_bytes);
   s.alone = c.alone();
   s.takes_mirror_orders = c.mirrors();
   for (const auto& secret : operator_secrets_of(c))

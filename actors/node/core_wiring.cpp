@@ -57,7 +57,7 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   auto of_election = election_settings_of(config);
   of_election.copied = log.copied;
   all.election = spawn<election_actor>(system, how.host, of_election, env);
-  all.resources = spawn<resource_actor>(system, how.host, config.memory_bytes, env, stats, events);
+  all.resources = spawn<resource_actor>(system, how.host, config.memory_bytes, env, stats, events, how.pool);
   return all;
 }
 

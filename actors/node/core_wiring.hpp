@@ -50,6 +50,7 @@ struct core_options {
   std::shared_ptr<const extension::request_types> types{};
   bool starts_as_mirror = false;
   watch::subscription_limits subscriptions{};
+  flow::pool_sizes pool{};
 };
 
 /// The actors take the stores and the tree out of the storage; its lock stays there. The environment and the statistics outlive the actors.

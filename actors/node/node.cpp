@@ -74,7 +74,6 @@ gateway::options gateway_of(const node_config& c) {
   o.admin.clickhouse_keeper = c.clickhouse_keeper;
   o.admin.conf = conf_report_of(c);
   if (c.mirrors()) o.max_first_frame += mirror::max_piece_bytes;
-  fit_to_memory(o, c.memory_bytes, c.serves_actors() ? 2 : 1);
   return o;
 }
 

@@ -252,6 +252,7 @@ void status_actor::add_statistics(status::node_report& report) {
   report.rates = rates_.update(report.totals, env_.monotonic_ms());
   if (const auto shown = stats.status.get())
     report.refused = refusals_.update(stats.requests_refused(), *shown, env_.monotonic_ms());
+  report.stalled_connections = refusals_.recent_stalls(stats.connections_stalled, env_.monotonic_ms());
   report.certificate_expires_s = stats.certificate_ends_s;
   report.extensions = stats.extensions.get();
   if (!stats.backups.wanted) return;

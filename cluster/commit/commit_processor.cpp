@@ -23,6 +23,7 @@ constexpr int request_id_shift = 20;
 void effects::clear() {
   stream.bytes.clear();
   stream.text.clear();
+  stream.bodies.clear();
   stream.items.clear();
   stream.acls.clear();
   stream.change_acls.clear();
@@ -68,12 +69,14 @@ struct commit_processor::impl {
   service_state service;
   preparation preparer{config.max_request, types, config.enforces_quotas, config.max_ephemeral_bytes};
   audit_recorder audit{config.audits};
+  flow::reply_ledger ledger;
   subscription_service subscriptions{state};
   connection_table connections{subscriptions};
   session_table sessions{config, clock, state, connections};
   authenticator authentication{config, connections, audit};
   tenant_meters meters;
-  read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit, meters};
+  read_service reads{config, types, clock, state, connections, sessions, subscriptions, audit, meters, ledger};
+  memory_wait memory{connections, reads, ledger};
   reply_sequencer replies{connections, reads};
   write_submitter writes{config, service, clock, connections, pending, preparer};
   actor_questions questions{config, service, state, connections, pending, replies, writes};
@@ -81,13 +84,14 @@ struct commit_processor::impl {
   read_barrier barrier{config, service, connections, writes};
   proposal_wait proposals{connections, preparer.budget};
   throttle tenants{config, clock, state, connections, sessions, meters, preparer.budget};
-  request_router router{service,
-                        state,
-                        connections,
-                        sessions,
-                        audit,
-                        preparer.budget,
-                        {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants}};
+  request_router router{
+      service,
+      state,
+      connections,
+      sessions,
+      audit,
+      preparer.budget,
+      {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants, memory}};
   write_completer completer{state, connections, pending, audit, opener, replies, router, barrier};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
@@ -117,12 +121,11 @@ bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.i
 
 bool commit_processor::wants_turn() const {
   return is_budget_spent() || impl_->connections.any_scheduled() || impl_->barrier.is_round_due() ||
-         impl_->tenants.is_round_due();
+         impl_->tenants.is_round_due() || impl_->memory.is_turn_due();
 }
 
 void commit_processor::resume(std::int64_t now_ms, effects& fx) {
   auto& parts = *impl_;
-  parts.reads.begin_step();
   parts.clock.set_wall_ms(now_ms);
   // Any of the tasks can spend the whole budget, so each is first in turn.
   constexpr std::size_t tasks = 3;
@@ -138,9 +141,9 @@ void commit_processor::resume(std::int64_t now_ms, effects& fx) {
 
 void commit_processor::on_requests(const request_batch& batch, std::int64_t now_ms, effects& fx) {
   auto& parts = *impl_;
-  parts.reads.begin_step();
   parts.clock.set_wall_ms(now_ms);
   parts.tenants.release(parts.router, fx);
+  parts.router.resume_waiting_for_memory(fx);
   constexpr std::size_t header_bytes = 8;  // xid and opcode
   for (const auto& item : batch.items) {
     look_ahead(parts.state.db(), batch.items, item,
@@ -166,6 +169,10 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
           if (client->phase == connection::state::open) parts.meters.top.on_request(*client->creds, batch.view(item));
           parts.router.on_frame(*client, batch.view(item), fx);
         }
+        break;
+      case request_batch::kind::sent:
+        if (auto* client = parts.connections.find(item.conn)) parts.memory.on_sent(*client, item.sent_bytes, fx);
+        parts.router.resume_waiting_for_memory(fx);  // before new requests take the room
         break;
       case request_batch::kind::alive:
         if (auto* client = parts.connections.find(item.conn)) parts.sessions.touch(*client);
@@ -240,7 +247,7 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.clock.on_tick(now_ms);
   parts.roles.on_tick(fx);
   parts.sessions.expire_local(fx);
-  parts.reads.begin_step();
+  parts.ledger.on_tick();
   parts.tenants.on_tick(fx);
   parts.tenants.release(parts.router, fx);
   parts.writes.on_tick();
@@ -271,9 +278,12 @@ void commit_processor::fit_to_free_memory(std::size_t free_bytes, std::size_t re
   impl_->preparer.fit_to_free_memory(free_bytes);
 }
 
+void commit_processor::on_pool(const flow::memory_pool& pool) { impl_->ledger.on_pool(pool); }
+
+std::size_t commit_processor::unsent_reply_bytes() const { return impl_->ledger.bytes(); }
+
 std::size_t commit_processor::on_committed(const log_records& records, effects& fx, std::size_t first) {
   auto& parts = *impl_;
-  parts.reads.begin_step();
   auto applied = first;
   for (; applied < records.size() && !is_budget_spent(); ++applied) {
     const auto& record = records[applied];
@@ -290,7 +300,6 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
 void commit_processor::on_proposed(log_records records) { impl_->proposals.on_proposed(std::move(records)); }
 
 void commit_processor::on_replies(std::vector<reply_only> outcomes, effects& fx) {
-  impl_->reads.begin_step();
   impl_->completer.on_outcomes(std::move(outcomes), fx);
 }
 
@@ -305,13 +314,11 @@ std::optional<past_records_wanted> commit_processor::add_acls(past_records& past
 }
 
 void commit_processor::on_outcome(std::uint64_t id, zk::err error, std::string_view body, effects& fx) {
-  impl_->reads.begin_step();
   impl_->questions.on_answer(id, error, body, fx);
 }
 
 void commit_processor::on_kerberos_result(kerberos_step step, effects& fx) {
   const auto conn = step.conn;
-  impl_->reads.begin_step();
   impl_->authentication.on_kerberos_result(std::move(step), fx);
   if (auto* client = impl_->connections.find(conn)) impl_->router.resume(*client, fx);
 }
@@ -334,10 +341,7 @@ void commit_processor::set_epoch_id(epoch_id id) { impl_->preparer.drawn_epoch_i
 void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirrors, bool transfers) {
   auto& parts = *impl_;
   // Reads that wait for a proposal are answered now, or they would have to wait for the election too.
-  if (parts.proposals.release_up_to(parts.proposals.last_proposed())) {
-    parts.reads.begin_step();
-    parts.router.resume_scheduled(fx);
-  }
+  if (parts.proposals.release_up_to(parts.proposals.last_proposed())) parts.router.resume_scheduled(fx);
   parts.barrier.on_role_change();
   if (next != role::looking) parts.state.set_mirroring(mirrors);
   parts.questions.on_role_change();

@@ -25,6 +25,7 @@
 #include "cluster/commit/stream.hpp"
 #include "cluster/commit/tenants/tenant_report.hpp"
 #include "cluster/extension/executor.hpp"
+#include "cluster/flow/memory_pool.hpp"
 #include "cluster/log_record.hpp"
 #include "cluster/members/members_file.hpp"
 #include "cluster/members/membership.hpp"
@@ -42,8 +43,7 @@ struct settings {
   node_id self = 1;
   std::int32_t tick_ms = 2000, min_session_timeout_ms = 4000, max_session_timeout_ms = 40000;
   std::int32_t max_request = zk::max_frame;  ///< bytes; a transaction above it is refused before it is proposed
-  /// What one step may append to stream.bytes before reads close their connections instead: a few bytes of request can
-  /// ask for a megabyte. At most this: positions in the stream have 32 bits.
+  /// Positions in the stream have 32 bits, so a read past this closes its connection. Reads wait for memory long before.
   std::size_t max_step_bytes = std::size_t{1} << 30;
   /// That one connection may add by auth: each is checked against every ACL entry, and goes with each request to the leader.
   std::size_t max_identities = 64;
@@ -88,10 +88,11 @@ struct settings {
   std::vector<std::string> leader_only_actors{};
 };
 
-/// A tenant's rate has begun or ceased to hold the requests of a connection.
+/// A tenant's rate or a lack of memory has begun or ceased to hold the requests of a connection.
 struct throttle_change {
   conn_id conn = 0;
   bool is_throttled = false;
+  bool for_memory = false;
 };
 
 /// What one step wants done. Reused by the caller: `clear` keeps the capacity.
@@ -109,7 +110,7 @@ struct effects {
   };
   std::vector<session_change> sessions;    ///< -> session tracker
   std::vector<tree::tree_sum> tree_sums;   ///< -> broadcast: of our tree, oldest first
-  std::size_t memory_refusals = 0;         ///< writes that were refused for lack of memory
+  std::size_t memory_refusals = 0;         ///< requests that were refused for lack of memory
   level_t level_missing = 0;               ///< a request was refused, because the ensemble is below this; 0: none was
   std::vector<audited> audit;              ///< -> the audit trail
   std::vector<std::string> log;            ///< warnings about what clients do; the caller may leave some out
@@ -194,6 +195,9 @@ class commit_processor {
   void on_tree_limit(std::uint64_t bytes, node_id node);
   /// Reads whose replies would take too much of it are refused.
   void fit_to_free_memory(std::size_t free_bytes, std::size_t request_bytes = SIZE_MAX);
+  /// From the first call on, reads wait for room, and the gateway must report the replies that it has sent.
+  void on_pool(const flow::memory_pool&);
+  std::size_t unsent_reply_bytes() const;
   /// A checkpoint took the place of our state (SNAP). Only while looking. effects.sessions has every session of it.
   void on_database(std::unique_ptr<tree::database>, effects&);
 

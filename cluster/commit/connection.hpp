@@ -10,6 +10,7 @@
 #include "cluster/commit/kerberos_step.hpp"
 #include "cluster/commit/request_queue.hpp"
 #include "cluster/commit/stream.hpp"
+#include "cluster/flow/reply_ledger.hpp"
 #include "cluster/tree/acl.hpp"
 
 namespace troupe::commit {
@@ -27,9 +28,6 @@ inline constexpr auto reconfig_disabled = static_cast<zk::err>(-123);
 inline const zk::id acl_exemption{"super", "skipACL"};
 /// Of the identities that one connection adds, on average: they go with each of its requests to the leader.
 inline constexpr std::size_t max_bytes_per_identity = 64;
-/// What one step may append to stream.bytes for one connection before its next read closes it. The gateway closes it for less
-/// (max_output, and what a socket takes), and says so, but only when all was built: thousands of reads of a megabyte fit in a few packets.
-inline constexpr std::size_t max_step_bytes_per_connection = std::size_t{96} << 20;
 
 using credentials_pointer = std::shared_ptr<const tree::credentials>;
 
@@ -90,8 +88,10 @@ struct connection {
   std::size_t largest_write_bytes = 0;  ///< since `queue` was last empty
 
   // ---- reads
-  std::uint64_t step = 0;                                        ///< the last step that answered a read
-  std::size_t step_bytes = 0;                                    ///< of replies to reads in that step
+  flow::reply_account replies;
+  bool awaits_memory = false;  ///< its first deferred frame is a read that waits for room
+  bool is_in_memory_line = false;
+  std::optional<std::size_t> awaited_bytes;                      ///< for that read, if known
   std::unordered_map<std::int64_t, subscription> subscriptions;  ///< by their numbers
   std::size_t subscription_path_bytes = 0;
   bool may_have_persistent_watch = false;

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/memory_shares.hpp"
+#include "cluster/flow/memory_pool.hpp"
 
 namespace troupe::commit {
 
@@ -113,7 +113,7 @@ void name_windows::evict() {
 }
 
 void name_windows::fit_to_free_memory(std::size_t free_bytes) {
-  limit_bytes_ = memory_shares::listed_names.limit(SIZE_MAX, free_bytes, bytes());
+  limit_bytes_ = flow::max_cache_bytes(free_bytes);
   evict();
 }
 

@@ -27,11 +27,16 @@ inline void fail_reply(std::string& bytes, std::size_t frame, zk::err e) {
   std::memcpy(bytes.data() + frame + error_in_frame, &code, sizeof code);
 }
 
+/// `size` includes the length itself.
+inline void set_frame_size(std::string& bytes, std::size_t frame, std::size_t size) {
+  const auto length = jute::big(static_cast<std::uint32_t>(size - 4));
+  std::memcpy(bytes.data() + frame, &length, sizeof length);
+}
+
 /// The same for any reply. Returns the new size of the frame, which has lost its body.
 inline std::uint32_t cut_to_error(std::string& bytes, std::size_t frame, zk::err e) {
   constexpr std::uint32_t size = error_in_frame + 4;
-  const auto length = jute::big(std::uint32_t{size - 4});
-  std::memcpy(bytes.data() + frame, &length, sizeof length);
+  set_frame_size(bytes, frame, size);
   fail_reply(bytes, frame, e);
   return size;
 }

@@ -31,6 +31,7 @@ struct waiting {
   std::string request{};             ///< of a write: its body, for the next leader if this one dies
   std::uint32_t work = 0;            ///< of a local request: estimated
   std::uint32_t reserved_bytes = 0;  ///< of a local request: what its tenants were charged for the expected reply
+  std::uint32_t expected_bytes = 0;  ///< of a local request: what its reply has reserved in the pool
 };
 
 /// A queue in one vector: no allocation as long as few wait. Every entry has a number of its own, from 0.

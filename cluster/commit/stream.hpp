@@ -13,6 +13,7 @@
 
 #include "cluster/commit/path_acls.hpp"
 #include "cluster/commit/returned_watches.hpp"
+#include "cluster/flow/shared_body.hpp"
 #include "cluster/tree/acl.hpp"
 #include "schema/bytes.hpp"
 #include "schema/ids.hpp"
@@ -28,15 +29,20 @@ struct request_batch {
     closed,       ///< the connection is gone
     alive,        ///< its client shows life, but its frames have to wait, and among them may be pings
     certificate,  ///< behind `opened`. bytes: the subject of the certificate that its client has shown
+    sent,         ///< `sent_bytes` of its replies have left the node
   };
   struct item {
     conn_id conn = 0;
     kind what = kind::frame;
     std::uint32_t at = 0, size = 0;  ///< in bytes
+    std::uint32_t sent_bytes = 0;
   };
   std::string bytes;
   std::vector<item> items;
   std::string_view view(const item& i) const { return {bytes.data() + i.at, i.size}; }
+  void add_sent(conn_id conn, std::size_t count) {
+    items.push_back({conn, kind::sent, 0, 0, static_cast<std::uint32_t>(count)});
+  }
 };
 
 /// A watch of the first two is used up by its first event. The others last as long as their connection: `persistent`
@@ -50,7 +56,7 @@ constexpr watch_table_set only(watch_table t) { return static_cast<watch_table_s
 /// In order of happening.
 struct stream_item {
   enum class kind : std::uint8_t {
-    reply,       ///< bytes: one whole frame, length included, for conn
+    reply,       ///< bytes: one frame, length included, for conn; only its header if `index` names a body
     last_reply,  ///< the same, then close the connection
     close,       ///< close conn; nothing more for it
     watch,       ///< conn leaves a watch in `table` at path (text). With `refusable`, the reply is the next item
@@ -102,8 +108,9 @@ struct applied_transaction {
 };
 
 struct stream_batch {
-  std::string bytes;  ///< reply frames
-  std::string text;   ///< paths
+  std::string bytes;                      ///< reply frames
+  std::string text;                       ///< paths
+  std::vector<flow::shared_body> bodies;  ///< numbered from 1
   std::vector<stream_item> items;
   std::vector<tree::acl_ref> acls;
   commit::path_acls change_acls;  ///< for recursive watches; numbered by the `index` of each change
@@ -127,9 +134,23 @@ struct delivery_batch {
     bool held = false;             ///< no piece: a reply is ready, but many events are to be sent before it
     bool was_held = false;         ///< a reply that an item with `held` has announced
     limit exceeded = limit::none;  ///< with `close`, for the server log
+    std::uint32_t body = 0;        ///< the number of the body that follows the piece; 0: none
   };
   std::string bytes;
   std::vector<item> items;
+  std::vector<flow::shared_body> bodies{};
+
+  /// Returns the number for an item. The body may be null.
+  std::uint32_t add_body(const flow::shared_body& body) {
+    if (!body) return 0;
+    bodies.push_back(body);
+    return static_cast<std::uint32_t>(bodies.size());
+  }
 };
+
+/// Null for number 0.
+inline flow::shared_body body_in(const std::vector<flow::shared_body>& bodies, std::uint32_t number) {
+  return number == 0 ? nullptr : bodies[number - 1];
+}
 
 }  // namespace troupe

@@ -24,6 +24,9 @@ constexpr std::uint64_t reusable_percent = 2;
 constexpr std::uint64_t copies_of_read_value = 8;
 constexpr std::uint64_t most_reserve_percent = 40;
 
+/// A full node takes its pool from the tenth that the tree cannot use.
+constexpr std::uint64_t least_pool_percent = 3;
+
 /// Small changes of the buffers are no news for the leader.
 constexpr std::uint64_t tree_limit_step_bytes = 1024;
 
@@ -38,7 +41,7 @@ state memory_budget::level_of(std::uint64_t used_bytes) const {
 }
 
 memory_allowance memory_budget::update(const memory_use& use) {
-  const auto counted = use.tree + use.watches + use.events + use.buffers;
+  const auto counted = use.counted();
   peak_bytes_ = std::max(counted, std::min(peak_bytes_, left_of(use.resident, least_overhead_bytes)));
   memory_allowance allowed;
   allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, counted));
@@ -55,6 +58,9 @@ memory_allowance memory_budget::update(const memory_use& use) {
   allowed.watch_bytes = std::min(left_of(share(limit_percent), without_watches),
                                  std::max(left_of(share(warning_percent), without_watches), share(watches_percent)));
   allowed.restored_watch_bytes = left_of(memory_bytes_, allowed.used_bytes - use.watches);
+  // The other half is for replication and checkpoints, and lets the tree grow while the pool is full.
+  allowed.pool_bytes =
+      std::max(room_to_grow(memory_bytes_, allowed.used_bytes - use.pooled()) / 2, share(least_pool_percent));
   return allowed;
 }
 

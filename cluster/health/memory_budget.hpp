@@ -18,9 +18,16 @@ struct memory_use {
   std::uint64_t tree = 0;             ///< znodes, ACLs and sessions
   std::uint64_t watches = 0;          ///< of this node's clients
   std::uint64_t events = 0;           ///< kept for subscriptions and persistent watches
-  std::uint64_t buffers = 0;          ///< of connections, and transactions on their way to the disk and to other nodes
+  std::uint64_t buffers = 0;          ///< transactions on their way to the disk and to other nodes
   std::uint64_t resident = 0;         ///< of the whole process, according to the kernel; 0: unknown
   std::uint64_t oversized_value = 0;  ///< tree::database::oversized_value_bytes
+  // The parts of flow::memory_pool.
+  std::uint64_t requests = 0;
+  std::uint64_t replies = 0;
+  std::uint64_t unsent_events = 0;
+
+  std::uint64_t pooled() const { return requests + replies + unsent_events; }
+  std::uint64_t counted() const { return tree + watches + events + buffers + pooled(); }
 };
 
 struct memory_allowance {
@@ -31,6 +38,7 @@ struct memory_allowance {
   std::uint64_t tree_bytes = unlimited;
   std::uint64_t watch_bytes = unlimited;           ///< up to which clients may set new watches
   std::uint64_t restored_watch_bytes = unlimited;  ///< up to which clients that reconnect may bring theirs
+  std::uint64_t pool_bytes = unlimited;
 };
 
 class memory_budget {

@@ -237,6 +237,7 @@ void write_load(wire::NodeReport::Builder to, const node_report& from) {
   to.setMemoryLimitBytes(from.health.memory_limit_bytes);
   to.setTreeBytes(from.health.tree.bytes);
   to.setOversizedValueBytes(from.health.tree.oversized_value_bytes);
+  to.setStalledConnections(from.stalled_connections);
   to.setRefusedRequests(from.refused.count);
   to.setLimitingNode(from.refused.limiting_node);
   to.setLimitingMemoryBytes(from.refused.memory_bytes);
@@ -266,6 +267,7 @@ void read_load(wire::NodeReport::Reader from, node_report& to) {
   to.health.memory_used_bytes = from.getMemoryUsedBytes();
   to.health.memory_limit_bytes = from.getMemoryLimitBytes();
   to.health.tree = {from.getTreeBytes(), from.getOversizedValueBytes()};
+  to.stalled_connections = from.getStalledConnections();
   to.refused = {from.getRefusedRequests(), from.getLimitingNode(), from.getLimitingMemoryBytes(),
                 from.getLimitingFreeBytes()};
   for (const auto one : limited(from.getMemories())) to.memories.list.push_back({one.getNode(), one.getBytes()});

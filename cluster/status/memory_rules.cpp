@@ -65,6 +65,17 @@ finding refused_requests(const ensemble_view& view, const node_report& report) {
   return found;
 }
 
+finding stalled_clients(const ensemble_view& view, const node_report& report) {
+  const auto count = report.stalled_connections;
+  finding found{"clients-stalled", severity::warning, report.id,
+                node_text(report.id) + " has recently closed " + std::to_string(count) +
+                    (count == 1 ? " connection" : " connections") + " that held memory and did not keep up"};
+  found.remedies.push_back({"Find the clients, and check them for pauses or a slow network.",
+                            node_commands(view, report.id).for_http_port("why")});
+  found.remedies.push_back(raise_memory(view, report.id));
+  return found;
+}
+
 }  // namespace
 
 remedy raise_memory(const ensemble_view& view, node_id id) {
@@ -92,6 +103,8 @@ void diagnose_memory(const ensemble_view& view, std::vector<finding>& out) {
   }
   for (const auto& entry : view.nodes)
     if (entry.report && entry.report->refused.count != 0) out.push_back(refused_requests(view, *entry.report));
+  for (const auto& entry : view.nodes)
+    if (entry.report && entry.report->stalled_connections != 0) out.push_back(stalled_clients(view, *entry.report));
 }
 
 }  // namespace troupe::status

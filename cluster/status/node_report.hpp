@@ -153,6 +153,7 @@ struct node_report {
   bool checkpoint_stalled = false;
   health::member_memories memories{};
   refusals refused{};
+  std::uint64_t stalled_connections = 0;  ///< recently closed, because they held memory without progress
   std::optional<std::vector<extension_report>> extensions{};  ///< nothing: an earlier release
 
   // ---- members-from-file (cluster/members/members_file.hpp)

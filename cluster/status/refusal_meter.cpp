@@ -7,7 +7,7 @@ namespace troupe::status {
 
 namespace {
 
-/// Of the nodes that count in health::request_size_limit.
+/// Of the nodes whose memory limits requests.
 health::member_estimate node_with_least_free_memory(const ensemble_view& view, const node_report& own) {
   auto least = own.memories.tightest(own.health, view.members);
   for (const auto& entry : view.nodes) {
@@ -42,6 +42,12 @@ refusals refusal_meter::update(std::uint64_t total, const ensemble_status& shown
   };
   if (std::ranges::any_of(shown.findings, says_full)) recent_ = {};
   return recent_;
+}
+
+std::uint64_t refusal_meter::recent_stalls(std::uint64_t total, std::int64_t now_ms) {
+  if (now_ms - last_stall_ms_ >= quiet_ms) earlier_stalls_ = stalls_;
+  if (std::exchange(stalls_, total) != total) last_stall_ms_ = now_ms;
+  return stalls_ - earlier_stalls_;
 }
 
 }  // namespace troupe::status

@@ -44,12 +44,14 @@ void outboxes::divert(delivery_batch& out, std::size_t first, bool in_burst) {
     }
     if (item.is_reply && !item.was_held) out.items.push_back({.conn = item.conn, .held = true});
     if (!frame.in || frame_at != item.at) {
-      auto& into = blocks[item.conn];
-      if (!into) into = std::make_shared<block>(memory_bytes_);
+      std::shared_ptr<block> single;
+      auto& into = item.is_reply || item.body != 0 ? single : blocks[item.conn];
+      if (!into) into = std::make_shared<block>(item.is_reply ? reply_bytes_ : memory_bytes_);
       frame = {into, into->bytes.size(), item.size, item.is_reply};
       frame_at = item.at;
       into->bytes.append(out.bytes, item.at, item.size);
-      memory_bytes_ += item.size;
+      into->body = body_in(out.bodies, item.body);
+      into->memory_bytes += item.size + (into->body ? into->body->size() : 0);
     }
     append(box, frame);
   }
@@ -60,7 +62,7 @@ void outboxes::enforce_limit(delivery_batch& out) {
 }
 
 void outboxes::append(outbox& box, const span& frame) {
-  box.bytes += frame.size;
+  box.bytes += frame.size + (frame.in->body ? frame.in->body->size() : 0);
   if (!box.spans.empty() && !frame.is_reply) {
     auto& last = box.spans.back();
     if (!last.is_reply && last.in == frame.in && last.at + last.size == frame.at) {
@@ -96,7 +98,7 @@ void outboxes::send(const work_budget& budget, delivery_batch& out) {
 
 void outboxes::send_frames(conn_id conn, outbox& box, std::size_t bytes, delivery_batch& out) {
   constexpr std::size_t length_bytes = 4;
-  const auto begin = out.bytes.size();
+  const auto bytes_before = box.bytes;
   do {
     auto& next = box.spans.front();
     const auto rest = std::string_view(next.in->bytes).substr(next.at, next.size);
@@ -106,16 +108,17 @@ void outboxes::send_frames(conn_id conn, outbox& box, std::size_t bytes, deliver
                          .at = static_cast<std::uint32_t>(out.bytes.size()),
                          .size = static_cast<std::uint32_t>(frame.size()),
                          .is_reply = next.is_reply,
-                         .was_held = next.is_reply});
+                         .was_held = next.is_reply,
+                         .body = out.add_body(next.in->body)});
     out.bytes.append(frame);
-    box.bytes -= frame.size();
+    box.bytes -= frame.size() + (next.in->body ? next.in->body->size() : 0);
     next.at += frame.size();
     next.size -= frame.size();
     if (next.size == 0) {
       box.spans.pop_front();
       memory_bytes_ -= sizeof(span);
     }
-  } while (!box.spans.empty() && out.bytes.size() - begin < bytes);
+  } while (!box.spans.empty() && bytes_before - box.bytes < bytes);
 }
 
 bool outboxes::on_drained(conn_id conn) {

@@ -45,9 +45,10 @@ class outboxes {
     explicit block(std::size_t& total) : memory_bytes(total) {}
     block(const block&) = delete;
     block& operator=(const block&) = delete;
-    ~block() { memory_bytes -= bytes.size(); }
+    ~block() { memory_bytes -= bytes.size() + (body ? body->size() : 0); }
     std::size_t& memory_bytes;
     std::string bytes;
+    flow::shared_body body;  ///< follows `bytes`, which is one header then
   };
   /// One reply, or consecutive events.
   struct span {
@@ -68,7 +69,8 @@ class outboxes {
   void close_largest(delivery_batch&);
 
   const subscription_limits& limits_;
-  std::size_t memory_bytes_ = 0;  ///< of all blocks and spans
+  std::size_t memory_bytes_ = 0;  ///< of all events and spans
+  std::size_t reply_bytes_ = 0;   ///< the commit processor limits these
   std::unordered_map<conn_id, outbox> outboxes_;
   std::deque<conn_id> ready_;
 };

@@ -41,6 +41,7 @@ struct line {
     std::optional<subscription> begins{};  ///< a subscription that begins here; `bytes` is the reply to it
     std::size_t bytes_of_state = 0;        ///< of `begins`
     std::int64_t returned = 0;             ///< the number of returned watches that end here; 0: none
+    flow::shared_body body{};              ///< follows `bytes`
   };
 
   conn_id id = 0;

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "cluster/memory_shares.hpp"
+#include "cluster/flow/memory_pool.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/watch/notification.hpp"
 
@@ -200,9 +200,11 @@ void subscriptions::drop(conn_id id) {
   if (auto* l = find(id)) erase(*l);
 }
 
-bool subscriptions::hold(conn_id id, std::string_view frame, bool is_reply, delivery_batch& out) {
-  auto& its_line = *find(id);
-  keep(its_line, {position_, std::string(frame), is_reply}, out);
+bool subscriptions::hold(delivery_batch::item piece, delivery_batch& out) {
+  auto& its_line = *find(piece.conn);
+  line::entry entry{position_, out.bytes.substr(piece.at, piece.size), piece.is_reply};
+  entry.body = body_in(out.bodies, piece.body);
+  keep(its_line, std::move(entry), out);
   return !close_if_overfull(its_line, out);
 }
 
@@ -386,6 +388,7 @@ std::size_t subscriptions::pump(line& its_line, delivery_batch& out, std::span<c
       auto at = out.bytes.size();
       out.bytes += entry.bytes;
       push(out, its_line.id, at, entry.bytes.size(), entry.is_reply);
+      out.items.back().body = out.add_body(entry.body);
       keep_pace();
       continue;
     }
@@ -530,7 +533,7 @@ void subscriptions::on_past_records(past_records&& past, delivery_batch& out) {
   // A subscription copies the values, and can take the state instead. A persistent watch does neither.
   const auto is_watch = [](const auto& entry) { return static_cast<bool>(entry.second->returned); };
   if (!its_line || std::ranges::none_of(its_line->subscribers, is_watch))
-    past.leave_out_larger_than(std::max(limits_.batch_bytes, memory_shares::events_of_step.least_bytes));
+    past.leave_out_larger_than(std::max(limits_.batch_bytes, flow::max_cache_bytes(0)));
   // Nothing is left of what should be there: a checkpoint has taken its place.
   if (its_line && its_line->held && past.records.empty() && its_line->told == past.what.after)
     ask_for_states(*its_line, past.too_old ? past.base : past.what.upto);

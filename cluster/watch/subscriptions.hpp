@@ -57,7 +57,7 @@ class subscriptions {
   /// What the stream has for the connection must go by `hold`.
   bool holds(conn_id) const;
   /// False: too much waits; the connection is closed.
-  bool hold(conn_id, std::string_view frame, bool is_reply, delivery_batch& out);
+  bool hold(delivery_batch::item piece, delivery_batch& out);
 
   // ---- catching up
   /// The records must have passed commit_processor::add_acls.

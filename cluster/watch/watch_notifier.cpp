@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "cluster/commit/reply.hpp"
-#include "cluster/memory_shares.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/watch/notification.hpp"
 #include "cluster/watch/outboxes.hpp"
@@ -71,6 +70,9 @@ struct watch_notifier::impl {
   std::uint64_t watches_refused = 0;
   std::optional<conn_id> fails_reply_of;  ///< its watch was refused, and the reply is the next item of the stream
   fired_counts fired{};
+  flow::memory_pool pool{.sizes = {.shared_bytes = SIZE_MAX}};
+  std::vector<flow::shared_body> large_events;
+  request_batch dropped;
 
   /// The frame of one event, appended to the batch when the first connection needs it and shared by all others.
   class event_frame {
@@ -107,13 +109,15 @@ struct watch_notifier::impl {
   void give(const delivery_batch::item& piece, delivery_batch& out) {
     if (!subs.any_held() || !subs.holds(piece.conn)) return out.items.push_back(piece);
     if (piece.is_reply && is_ping_reply(out.bytes, piece)) return overtake_held_replies(piece, out);
-    if (subs.hold(piece.conn, std::string_view(out.bytes).substr(piece.at, piece.size), piece.is_reply, out)) return;
+    if (subs.hold(piece, out)) return;
     overflown.push_back(piece.conn);
   }
 
   void give_reply(delivery_batch::item piece, delivery_batch& out) {
     if (fails_reply_of == piece.conn && !is_ping_reply(out.bytes, piece)) {  // a ping may overtake that reply
       fails_reply_of.reset();
+      const auto body = body_in(out.bodies, std::exchange(piece.body, 0));
+      dropped.add_sent(piece.conn, body ? body->size() : piece.size - flow::header_bytes);
       piece.size = commit::cut_to_error(out.bytes, piece.at, zk::err::system_error);
     }
     give(piece, out);
@@ -221,25 +225,30 @@ struct watch_notifier::impl {
     while (!backlog.empty() && (!budget.is_spent() || backlog.bytes() > limits.backlog_bytes))
       backlog.pop([&](stream_batch& in, const stream_item& i) { consume(in, i, {in.bytes}, out); });
     if (has_budget) ++steps_behind;
-    pass_on(out, first);
+    pass_on(out, first, !subs.any_held());
     if (backlog.empty()) steps_behind = 0;
   }
 
-  void fit_to_free_memory() {
-    using namespace memory_shares;
-    // Restored watches may fill `memory` completely, so the room that is left for them is the node's free memory.
-    const std::size_t free_bytes = memory.restored_bytes - std::min(memory.restored_bytes, registry.memory_bytes());
-    limits.recent_bytes = recent_transactions.limit(configured.recent_bytes, free_bytes, subs.recent_bytes());
-    limits.held_bytes = held_replies.limit(configured.held_bytes, free_bytes, subs.held_bytes());
-    limits.batch_bytes = events_of_step.limit(configured.batch_bytes, free_bytes);
-    limits.backlog_bytes = event_backlog.limit(configured.backlog_bytes, free_bytes, backlog.bytes());
-    limits.outbox_bytes = unread_events.limit(configured.outbox_bytes, free_bytes, bursts.memory_bytes());
+  /// The recipients of one event follow each other. An actor client gets a watch event in another format.
+  void share_large_events(delivery_batch& out, std::size_t first) {
+    const delivery_batch::item* last = nullptr;
+    for (auto& item : std::span(out.items).subspan(first)) {
+      if (item.size < pool.sizes.shared_bytes || item.is_reply) continue;
+      const auto frame = std::string_view(out.bytes).substr(item.at, item.size);
+      if (on_actor_port(item.conn) && jute::reader(frame.substr(4)).i32() == zk::xid_watch_event) continue;
+      if (!last || last->at != item.at)
+        large_events.push_back(std::make_shared<const std::string>(frame.substr(flow::header_bytes)));
+      item.size = flow::header_bytes;
+      item.body = out.add_body(large_events.back());
+      last = &item;
+    }
   }
 
-  /// The last stage for the items from number `first` on.
-  void pass_on(delivery_batch& out, std::size_t first) {
+  /// The last stage for the items from number `first` on. `is_live`: nothing else paces them.
+  void pass_on(delivery_batch& out, std::size_t first, bool is_live = false) {
     refuse_overflown();
-    const bool in_burst = steps_behind > limits.steps_before_burst;
+    if (out.bytes.size() >= pool.sizes.shared_bytes) share_large_events(out, first);
+    const bool in_burst = steps_behind > limits.steps_before_burst || (is_live && pool.is_short());
     if (first < out.items.size() && (in_burst || !bursts.empty())) {
       bursts.divert(out, first, in_burst);
       bursts.enforce_limit(out);
@@ -259,7 +268,11 @@ void watch_notifier::impl::consume(stream_batch& in, const stream_item& i, reply
   if (!overflown.empty()) refuse_overflown();
   switch (i.what) {
     case stream_item::kind::reply:
-      if (!silenced(i.conn)) give_reply(piece_of(i, replies, false, out), out);
+      if (!silenced(i.conn)) {
+        auto piece = piece_of(i, replies, false, out);
+        if (i.index != 0) piece.body = out.add_body(in.bodies.at(i.index - 1));
+        give_reply(piece, out);
+      }
       break;
     case stream_item::kind::last_reply:
       // What is held is dropped: it would promise what was not told. This one ends the session, or shows nothing.
@@ -313,6 +326,7 @@ void watch_notifier::impl::consume(stream_batch& in, const stream_item& i, reply
 void watch_notifier::step(stream_batch&& in, delivery_batch& out) {
   auto& m = *impl_;
   const auto first_delivery = out.items.size();
+  const bool is_live = in.state_bytes == 0;
   std::size_t next = 0;
   if (m.backlog.empty()) {
     const auto shift = out.bytes.size();
@@ -332,7 +346,7 @@ void watch_notifier::step(stream_batch&& in, delivery_batch& out) {
     if (next < in.items.size()) in.bytes.assign(out.bytes, shift, size);
   }
   if (next < in.items.size()) m.backlog.push(in, next, [&](const stream_item& i) { return m.overtakes(in, i, out); });
-  m.pass_on(out, first_delivery);
+  m.pass_on(out, first_delivery, is_live);
   if (m.backlog.bytes() > m.limits.backlog_bytes) m.consume_backlog(out);
 }
 
@@ -400,15 +414,30 @@ std::size_t watch_notifier::watch_count() const { return impl_->registry.count()
 std::size_t watch_notifier::watched_paths() const { return impl_->registry.paths(); }
 std::size_t watch_notifier::watching_connections() const { return impl_->registry.connections_with_watches(); }
 
-void watch_notifier::limit_memory(watch_memory_limits limits) {
-  impl_->memory = limits;
-  impl_->fit_to_free_memory();
+void watch_notifier::limit_memory(watch_memory_limits limits) { impl_->memory = limits; }
+
+void watch_notifier::on_pool(const flow::memory_pool& pool, std::size_t left_bytes) {
+  auto& m = *impl_;
+  m.pool = pool;
+  m.limits.recent_bytes = std::min(m.configured.recent_bytes, flow::max_cache_bytes(left_bytes));
+  m.limits.batch_bytes = std::min(m.configured.batch_bytes, flow::max_cache_bytes(left_bytes));
+  m.limits.backlog_bytes = std::min(m.configured.backlog_bytes, flow::max_queue_bytes(left_bytes));
+  m.limits.outbox_bytes = std::min(m.configured.outbox_bytes, flow::max_queue_bytes(left_bytes));
+  // Replies and states wait for the pool, so only events can pass this limit.
+  m.limits.held_bytes = std::min(m.configured.held_bytes, pool.capacity + flow::max_reply_bytes(left_bytes));
 }
 
-std::size_t watch_notifier::watch_bytes() const { return impl_->registry.memory_bytes(); }
-std::size_t watch_notifier::event_bytes() const {
-  return impl_->subs.recent_bytes() + impl_->subs.held_bytes() + backlog_bytes();
+std::size_t watch_notifier::count_unsent_bytes() {
+  std::erase_if(impl_->large_events, [](const auto& body) { return body.use_count() == 1; });
+  auto bytes = impl_->subs.held_bytes();
+  for (const auto& body : impl_->large_events) bytes += body->size();
+  return bytes;
 }
+
+request_batch watch_notifier::take_dropped() { return std::exchange(impl_->dropped, {}); }
+
+std::size_t watch_notifier::watch_bytes() const { return impl_->registry.memory_bytes(); }
+std::size_t watch_notifier::event_bytes() const { return impl_->subs.recent_bytes() + backlog_bytes(); }
 std::uint64_t watch_notifier::watches_refused() const { return impl_->watches_refused; }
 
 }  // namespace troupe::watch

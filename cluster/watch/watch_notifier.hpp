@@ -36,6 +36,7 @@
 
 #include "cluster/commit/stream.hpp"
 #include "cluster/commit/tenants/tenant_limit.hpp"
+#include "cluster/flow/memory_pool.hpp"
 #include "cluster/watch/data_watch_counts.hpp"
 #include "cluster/watch/subscriptions.hpp"
 #include "cluster/watch/watch_limits.hpp"
@@ -87,8 +88,14 @@ class watch_notifier {
 
   // ---- memory
   void limit_memory(watch_memory_limits);
+  /// While the pool is short, events wait in outboxes. `left_bytes`: what the tree and the watches leave.
+  void on_pool(const flow::memory_pool&, std::size_t left_bytes);
+  /// What counts in the pool: large events that are not sent yet, and all that subscriptions hold back.
+  std::size_t count_unsent_bytes();
+  /// For the commit processor: the parts of replies that were dropped here, which no gateway will report as sent.
+  request_batch take_dropped();
   std::size_t watch_bytes() const;
-  std::size_t event_bytes() const;        ///< of the backlog, and of what subscriptions keep and hold back
+  std::size_t event_bytes() const;        ///< of the backlog, and of what subscriptions keep
   std::uint64_t watches_refused() const;  ///< for lack of memory, since the start
 
  private:

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/assertion.hpp"
+#include "cluster/flow/memory_pool.hpp"
 #include "cluster/members/history_relation.hpp"
-#include "cluster/memory_shares.hpp"
 #include "cluster/zab/introductions.hpp"
 #include "cluster/zab/invariants.hpp"
 #include "cluster/zab/leader.hpp"
@@ -319,12 +319,11 @@ void zab_peer::on_resources(const health::node_health& measured, level_t level) 
   self.own_health.disk_speed = impl_->disk_speed();
   self.level = level;
   if (measured.memory_limit_bytes == 0) return;
-  // A larger request is accepted only while the share of the free memory holds several of its size.
-  const auto least_request_bytes = std::max<std::size_t>(memory_shares::mib, measured.memory_limit_bytes / 100);
-  const auto share = memory_shares::unsynced_transactions.with_more(
-      2 * std::min(self.settings.max_request_bytes, least_request_bytes));
-  self.limit_unsynced(
-      share.limit(self.settings.max_unsynced_bytes, measured.memory_free_bytes(), self.log.lag_bytes()));
+  // A larger request is accepted only while the free memory holds several of its size.
+  const auto least_request_bytes = std::max<std::size_t>(flow::mib, measured.memory_limit_bytes / 100);
+  const auto bytes = flow::max_queue_bytes(measured.memory_free_bytes() + self.log.lag_bytes()) +
+                     2 * std::min(self.settings.max_request_bytes, least_request_bytes);
+  self.limit_unsynced(std::min(self.settings.max_unsynced_bytes, bytes));
 }
 
 bool zab_peer::has_batch_in_flight() const { return impl_->leading && impl_->leading->has_batch_in_flight(); }

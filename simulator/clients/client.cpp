@@ -27,6 +27,7 @@ client::client(world& w, ports& p, history::history& h, history::client_id id, s
       reader_(id_ <= static_cast<unsigned>(w.set.readers)) {
   hooks_.connected = [this](conn_id c) { on_connected(c); };
   hooks_.frame = [this](conn_id c, std::string_view f) { on_frame(c, f); };
+  hooks_.kept_alive = [this] { heard_us_ = world_.now_us(); };
   hooks_.ended = [this](conn_id c) { on_ended(c); };
   wanted_timeout_ms_ = static_cast<std::int32_t>(chance_.between(200, reader_ ? 4000 : 2500));
   content_to_read_ = w.set.read_only_mode && !chance_.one_in(4);

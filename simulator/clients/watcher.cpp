@@ -24,6 +24,7 @@ watcher::watcher(world& w, ensemble& nodes, history::history& h, history::client
       timeout_ms_(static_cast<std::int32_t>(chance_.between(500, w.set.max_session_timeout_ms))) {
   hooks_.connected = [this](conn_id c) { on_connected(c); };
   hooks_.frame = [this](conn_id c, std::string_view f) { on_frame(c, f); };
+  hooks_.kept_alive = [this] { heard_us_ = world_.now_us(); };
   hooks_.ended = [this](conn_id c) { on_ended(c); };
 }
 

@@ -95,7 +95,6 @@ TEST_CASE("a client that has seen more than the node is closed without a word") 
 
 TEST_CASE("pipelined requests are answered in their order, in one frame, and reach the commit actor as one batch") {
   gateway::options o;
-  o.max_expected_output = 1 << 30;  // of a new connection it takes fewer at a time
   port_fixture f(o);
   actor_client c(f);
   c.hello();
@@ -310,21 +309,26 @@ TEST_CASE("replies that wait for a slow client's subscription take no other clie
   CHECK(answered == 20);
 }
 
-TEST_CASE("an actor client that never reads is closed at the bound, others are served") {
+TEST_CASE("an actor client that reads late gets shared replies past the limit on events, and others are served") {
   gateway::options o;
   o.max_output = 8 << 20;
   port_fixture f(o);
   actor_client slow(f);
   slow.hello();
-  slow.ask(create, create_body("/big", std::string(900'000, 'b')));
+  f.book.processor->on_pool({.sizes = {.window_bytes = SIZE_MAX}});
+  const std::string data(900'001, 'b');
+  slow.ask(create, create_body("/big", data));
   std::vector<asked> many;
   for (int i = 1; i <= 64; ++i) many.push_back({i, get_data, get_body("/big")});
   slow.send(requests_frame(many));
-  CHECK(f.stats.connections == 0);
-  CHECK(f.stats.connections_dropped == 1);
+  CHECK(f.book.processor->unsent_reply_bytes() < 2 * data.size());
   actor_client c(f);
   c.hello();
   CHECK(c.ask(get_data, get_body("/")).error == 0);
+  const auto items = slow.items();
+  REQUIRE(items.size() == many.size());
+  for (const auto& one : items) CHECK(data_in(one.body) == data);
+  CHECK(f.book.processor->unsent_reply_bytes() == 0);
   CHECK(f.stats.clients().outstanding.load() == 0);
 }
 

@@ -122,18 +122,4 @@ TEST_CASE("a connection with few requests is read while a busy one has all but t
   CHECK(f.exchange(polite, "") == small_frames(3));
 }
 
-TEST_CASE("past the limit on unfinished input, the connection that holds the most is closed") {
-  gateway::options options;
-  options.max_partial_total = 10'000;
-  shared_gateway f(options);
-  const auto hog = f.open();
-  const auto polite = f.open();
-  f.exchange(hog, frame(std::string(20'000, 'x')).substr(0, 10'000));
-  CHECK(f.log.closed == 0);
-  const auto request = frame("request");
-  f.exchange(polite, request.substr(0, 5));
-  CHECK(f.log.closed == 1);
-  CHECK(f.exchange(polite, request.substr(5)) == request);
-}
-
 }  // namespace troupe::testing

@@ -213,40 +213,6 @@ TEST_CASE("a client with too many requests outstanding is not read until they ar
   CHECK(c.read(all.size()) == all);
 }
 
-TEST_CASE("a connection is not read past what its requests are expected to make of output, by its last replies") {
-  gateway::options o;
-  o.max_expected_output = 1 << 20;
-  gateway_fixture f(o);
-  auto c = session(f.port);
-  std::string all;
-  for (int i = 0; i < 95; ++i) all += frame(std::string("r").append(std::to_string(i)));
-  // How many of `all` are taken before the first of them is answered. In the end all are.
-  auto taken_at_once = [&](std::size_t expected) {
-    std::size_t before = 0;
-    f.log.wait([&] { return before = f.log.frames, true; });
-    f.log.hold = true;
-    c.send(all);
-    f.log.wait([&] { return f.log.frames >= before + expected; });
-    for (int i = 0; i < 100; ++i) f.on_loop([] {});  // turns enough to read more, if it did
-    std::size_t taken = 0;
-    f.log.wait([&] { return taken = f.log.frames - before, true; });
-    f.log.hold = false;
-    caf::anon_send(f.commit, std::uint64_t{0});
-    CHECK(c.read(all.size()) == all);
-    return taken;
-  };
-  CHECK(taken_at_once(5) == 5);  // of a new connection: 5 times 63/64 of 256 KiB, after the ConnectResponse
-  for (int i = 0; i < 5; ++i) {
-    c.send(all);
-    CHECK(c.read(all.size()) == all);
-  }
-  CHECK(taken_at_once(95) == 95);  // of one with small replies
-  auto large = frame(std::string(200'000, 'x'));
-  c.send(large);
-  CHECK(c.read(large.size()) == large);
-  CHECK(taken_at_once(6) == 6);
-}
-
 TEST_CASE("requests past the bound of all connections wait, and none is lost") {
   gateway::options o;
   o.max_outstanding_total = 8;
@@ -259,7 +225,7 @@ TEST_CASE("requests past the bound of all connections wait, and none is lost") {
   for (auto& c : clients) CHECK(c.read(all.size()) == all);
 }
 
-TEST_CASE("a reader that never reads is closed at the bound, others are served") {
+TEST_CASE("a client that never reads its events is closed at the bound, others are served") {
   gateway::options o;
   o.max_output = 8 << 20;
   gateway_fixture f(o);
@@ -280,21 +246,6 @@ TEST_CASE("a slow reader gets everything") {
     expected += 4 + 1'000'000 + 4 + 12;
   }
   CHECK(slow.read(expected).size() == expected);
-}
-
-TEST_CASE("one reply may be larger than the bound on what piles up") {
-  gateway::options o;
-  o.max_output = 1 << 20;
-  o.max_output_total = 2 << 20;
-  turned_gateway f(o);
-  auto c = f.connect();
-  f.send(c, hello);
-  REQUIRE(f.read(c) == hello);
-  constexpr std::size_t size = 20'000'000;  // no socket buffer holds it
-  f.send(c, frame("many " + std::to_string(size)) + frame("behind it"));
-  const auto got = f.read(c);
-  CHECK(got.size() > size);
-  CHECK(got.ends_with(frame("behind it")));
 }
 
 TEST_CASE("connections past the bound get no session, in all and per address") {

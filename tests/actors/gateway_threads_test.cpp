@@ -236,14 +236,12 @@ TEST_CASE("what others hold counts, and who waits for it is woken once there is 
   loop_fixture f;
   io::io_thread other(f.system);
   gateway::port_load load({&f.loop, &other});
-  load.tell(1, {.outstanding = 3, .outstanding_bytes = 30, .partial = 7, .unsent = 9, .waits = true});
+  load.tell(1, {.requests = 3, .bytes = 30, .waits = true});
   const auto elsewhere = load.of_others(0);
-  CHECK(elsewhere.outstanding == 3);
-  CHECK(elsewhere.outstanding_bytes == 30);
-  CHECK(elsewhere.partial == 7);
-  CHECK(elsewhere.unsent == 9);
+  CHECK(elsewhere.requests == 3);
+  CHECK(elsewhere.bytes == 30);
   CHECK(elsewhere.waits);
-  CHECK(load.of_others(1).outstanding == 0);
+  CHECK(load.of_others(1).requests == 0);
   CHECK_FALSE(other.turn());
   load.wake_waiting(0);
   CHECK(other.turn());

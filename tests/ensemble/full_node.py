@@ -1,16 +1,12 @@
-"""Nodes whose tree has reached the limit stay within `memory`, whatever their clients have in flight.
-Run as: full_node.py FAULT_SHIM"""
+"""Nodes whose tree has reached the limit stay within `memory`, whatever their clients have in flight."""
 
 import contextlib
-import json
 import struct
-import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import raw_client as raw
-from harness import wait_until
-from resident_memory import ANY_VERSION, MIB, SEQUENTIAL, SETTINGS, MeasuredTest, disk
+from resident_memory import ANY_VERSION, MIB, SEQUENTIAL, SETTINGS, MeasuredTest
 
 LIMIT = 256 * MIB
 MULTI_READ, SET_WATCHES2 = 22, 105
@@ -25,22 +21,18 @@ READ = (raw.GET_DATA, raw.path_and_watch("/value"))
 class FullNodes(MeasuredTest):
     settings = {**SETTINGS, "memory": '"%dMiB"' % (LIMIT // MIB), "peer-timeout": "300s", "sync-timeout": "300s", "slow-disk": "0s",
                 "max-client-connections": "0"}
-    disks = {}
+    is_prepared = False
     enlarged = set()
 
     def setUp(self):
-        if not self.disks:
+        if not self.is_prepared:
             self.prepare()
         super().setUp()
         self.ensemble.wait_for_metric(self.leader, "memory_tree_bytes", above=LIMIT * 0.76, meanwhile=self.grow_until_refused)
         self.addCleanup(self.check_peaks, {node: self.sample_resident(node) for node in set(self.ensemble.nodes) - self.enlarged})
 
     def prepare(self):
-        for node in self.ensemble.nodes:
-            self.ensemble.wait_for_all()
-            self.disks[node] = disk.Control(self.ensemble.path(node, "disk"))
-            self.addClassCleanup(self.disks[node].close)
-            self.restart_behind_shim(node, self.disks[node], "log")
+        FullNodes.is_prepared = True
         super().setUp()
         self.write_all(raw.CREATE, [raw.create_body(path, VALUE) for path in ("/value", "/app", "/app/queue")])
         self.write_all(raw.CREATE, [raw.create_body("/large", bytes(1_000_000))])
@@ -72,49 +64,35 @@ class FullNodes(MeasuredTest):
             self.assertEqual(list(pool.map(lambda client: self.pipeline(client, requests), clients)), [{0}] * len(clients))
 
     def after_small_replies(self, node):
-        """The node does not expect large replies for this client."""
         client = self.connect(node)
         self.pipeline(client, [(raw.EXISTS, raw.path_and_watch("/"))] * 1000)
         return client
 
-    def test_01_floods_of_writes_on_all_nodes_are_slowed_down(self):
+    def test_1_floods_of_writes_on_all_nodes_are_slowed_down(self):
         self.flood([self.connect(node) for node in self.ensemble.nodes for _ in range(6)], [UPDATE] * 40)
 
-    def test_02_a_client_that_reads_its_replies_gets_them_all(self):
-        self.assertEqual(self.pipeline(self.connect(self.leader), [UPDATE] + [READ] * 500), {0})
-
-    def test_03_unexpected_replies_behind_a_write(self):
+    def test_2_unexpected_replies_behind_a_write(self):
         client = self.after_small_replies(self.leader)
-        with contextlib.suppress(raw.Closed):
-            self.assertEqual(self.pipeline(client, [UPDATE] + [READ] * 500), {0})
+        self.assertEqual(self.pipeline(client, [UPDATE] + [READ] * 500), {0})
 
-    def test_04_a_large_multi_read_is_refused(self):
+    def test_3_a_large_multi_read_is_refused(self):
         def error_for(count):
             body = (struct.pack(">i?i", raw.GET_DATA, False, -1) + READ[1]) * count + struct.pack(">i?i", -1, True, -1)
             return self.writer.request(MULTI_READ, body)[0]
 
         self.assertEqual([error_for(150), error_for(5)], [QUOTA_EXCEEDED, 0])
 
-    def test_05_replies_behind_a_replay_of_watches(self):
+    def test_4_replies_behind_a_replay_of_watches(self):
         since = self.writer.reply(self.writer.send_request(*UPDATE))[2]
         self.pipeline(self.writer, [UPDATE] * 200)
         restore = (SET_WATCHES2, struct.pack(">q", since) + raw.strings([]) * 4 + raw.strings(["/"]))
         client = self.after_small_replies(self.leader)
-        with contextlib.suppress(raw.Closed):
-            self.assertEqual(self.pipeline(client, [restore] + [READ] * 500), {0})
+        self.assertEqual(self.pipeline(client, [restore] + [READ] * 500), {0})
 
-    def test_06_a_follower_with_a_slow_disk_leaves(self):
-        slow = self.ensemble.followers()[0]
-        self.disks[slow].arm(disk.SLOW_SYNCS, 0, 3000)
-        self.addCleanup(self.ensemble.wait_for_all)
-        self.addCleanup(self.disks[slow].disarm)
-        wait_until(lambda: self.pipeline(self.writer, [UPDATE] * 20) == {0} and self.ensemble.mode(slow) != "follower",
-                   "the follower leaves", pause_s=0.01)
-
-    def test_07_many_clients_with_one_large_write_each_take_turns(self):
+    def test_5_many_clients_with_one_large_write_each_take_turns(self):
         self.flood([self.connect(self.leader) for _ in range(30)], [LARGE_UPDATE] * 3)
 
-    def test_08_large_writes_that_cannot_commit_keep_no_reader_waiting(self):
+    def test_6_large_writes_that_cannot_commit_keep_no_reader_waiting(self):
         writers = [self.connect(self.leader) for _ in range(3)]
         reader = self.connect(self.leader)
         received = self.ensemble.fresh_metrics(self.leader)["bytes_received_count"]
@@ -127,16 +105,7 @@ class FullNodes(MeasuredTest):
             self.assertEqual(self.pipeline(reader, [READ]), {0})
         self.assertEqual([write.result() for write in writes], [{0}] * len(writers))
 
-    def test_09_idle_clients_keep_no_buffers(self):
-        for client in [self.connect(self.leader) for _ in range(400)]:
-            self.assertEqual(self.pipeline(client, [READ]), {0})
-
-    def test_10_pages_of_many_lists_are_not_all_kept(self):
-        for length in range(32):
-            question = json.dumps({"path": "/app/queue", "prefix": "0" * length, "limit": 10})
-            self.assertEqual(self.writer.request(raw.CREATE, raw.create_body("/zookeeper/call/troupe.list", question.encode()))[0], 0)
-
-    def test_11_followers_with_more_memory_do_not_overrun_the_leader(self):
+    def test_7_followers_with_more_memory_do_not_overrun_the_leader(self):
         self.doCleanups()  # This stops sampling the processes that are about to be killed.
         for node in self.ensemble.followers():
             self.ensemble.kill(node)
@@ -147,7 +116,7 @@ class FullNodes(MeasuredTest):
         self.setUp()
         self.flood([self.connect(node) for node in self.enlarged for _ in range(12)], [UPDATE] * 40)
 
-    def test_12_a_large_list_is_refused_and_the_tools_can_still_export_and_delete_it(self):
+    def test_8_a_large_list_is_refused_and_the_tools_can_still_export_and_delete_it(self):
         self.assertEqual(self.writer.request(raw.GET_CHILDREN, raw.path_and_watch("/app/queue"))[0], SYSTEM_ERROR)
         shell = ("cli", "-server", "%s:%d" % self.ensemble.address(self.leader))
         self.assertEqual(len(set(harness.run(*shell, "ls", "/app/queue")[1].split())), CHILDREN)
@@ -159,5 +128,4 @@ class FullNodes(MeasuredTest):
 
 
 if __name__ == "__main__":
-    MeasuredTest.shim = sys.argv.pop(1)
     harness.main()

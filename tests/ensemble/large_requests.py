@@ -61,7 +61,7 @@ class LargeRequests(MeasuredTest):
             return set().union(*pool.map(lambda node: self.results(node, requests), nodes))
 
     def test_1_large_writes_from_all_nodes_at_once(self):
-        self.assertIn(0, self.at_once(list(self.ensemble.nodes) * 3, [update(12_000_000)] * 3))
+        self.assertEqual(self.at_once(list(self.ensemble.nodes) * 3, [update(12_000_000)] * 2), {0})
 
     def test_2_large_writes_that_fit_are_never_refused(self):
         self.assertEqual(self.results(self.leader, [update(LARGE), READ] * 10), {0})
@@ -84,7 +84,7 @@ class LargeRequests(MeasuredTest):
         self.fill(LIMIT * 0.38)
         self.assertEqual(self.at_once(list(self.ensemble.nodes) * 3, [update(LARGE)]), {"closed"})
         self.assertEqual(self.at_once(list(self.ensemble.nodes), [READ] * 5), {0})
-        self.assertIn(0, self.at_once([self.leader] * 10, [READ] * 3))
+        self.assertEqual(self.at_once([self.leader] * 10, [READ] * 3), {0})
 
     def test_6_the_console_of_a_full_node_refuses_large_bodies_and_exports(self):
         def status_of(method, call, headers):

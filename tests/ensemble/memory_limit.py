@@ -9,6 +9,7 @@ import harness
 import raw_client as raw
 from harness import wait_until
 from kazoo.exceptions import SystemZookeeperError
+from status_reads import wait_for_finding
 
 MIB = 1 << 20
 LIMIT = 64 * MIB
@@ -104,7 +105,7 @@ def multi_body(op, bodies):
 
 
 class ClientBuffers(harness.EnsembleTest):
-    """The client port of this node may hold 12.8 MiB of unread replies."""
+    """The pool of this node has less than 50 MiB."""
 
     processes = True
     size = 1
@@ -125,20 +126,21 @@ class ClientBuffers(harness.EnsembleTest):
         return "sid=%#x," % client.session in harness.four_letter_word(self.ensemble.address(1), "cons", harness.PATIENCE_S)
 
     def ask_for(self, megabytes):
-        """A new client whose reply has begun to arrive. The kernel's buffers take up to 4 MiB of it."""
+        """A new client whose reply has begun to arrive."""
         client = self.connect()
         client.send_request(MULTI_READ, multi_body(raw.GET_DATA, [raw.path_and_watch("/megabyte")] * megabytes))
         select.select([client.socket], [], [], harness.PATIENCE_S)
         return client
 
-    def test_1_a_multi_read_may_take_an_eighth_of_the_memory(self):
-        self.assertEqual(self.ask_for(17).reply(1)[0], QUOTA_EXCEEDED)
+    def test_1_a_multi_read_may_take_a_quarter_of_what_the_tree_leaves(self):
+        self.assertEqual(self.ask_for(30).reply(1)[0], QUOTA_EXCEEDED)
         self.assertEqual(self.ask_for(16).reply(1)[0], 0)
 
     def test_2_clients_that_do_not_read_are_closed_instead_of_one_that_reads(self):
-        stalled = [self.ask_for(8) for _ in range(6)]
+        stalled = [self.ask_for(8) for _ in range(7)]
         self.assertEqual(self.ask_for(7).reply(1)[0], 0)
         self.assertFalse(self.is_connected(stalled[0]))
+        wait_for_finding("--dir=" + self.ensemble.directory, "clients-stalled")
 
     def test_3_stalled_watchers_are_closed_before_their_events_fill_the_memory(self):
         owner = self.connect()
@@ -158,17 +160,6 @@ class ClientBuffers(harness.EnsembleTest):
         wait_until(lambda: not self.is_connected(watchers[0]), "the watchers are closed")
         why = ("why", "--dir=" + self.ensemble.directory)
         wait_until(lambda: "unread watch events exceed" in self.ensemble.tool(*why, check=False), "the reason is reported")
-
-    def test_4_unread_replies_make_room_as_the_tree_grows(self):
-        stalled = [self.ask_for(6) for _ in range(6)]
-
-        def closes_a_client_when_full():
-            """After a refusal, the buffers of the writes and of a checkpoint become free, and the tree can grow again."""
-            while self.writer.request(raw.CREATE, raw.create_body("/n-", bytes(500_000), flags=2))[0] == 0:
-                pass
-            return not all(map(self.is_connected, stalled))
-
-        wait_until(closes_a_client_when_full, "a stalled client is closed")
 
 
 if __name__ == "__main__":

@@ -228,7 +228,7 @@ class SmallMemory(harness.EnsembleTest):
     def test_large_throttled_requests_do_not_stop_other_clients(self):
         self.ensemble.tool("limit", "set", "digest:slow", "--bytes=1B", "--dir=" + self.ensemble.directory)
         other = self.connect("other:x")
-        for number in range(20):  # more than the limits on outstanding bytes and on input
+        for number in range(58):  # more than the pool
             self.connect("slow:x").send_request(CREATE, create_body("/slow", bytes(900_000)))
             self.assertEqual(other.request(EXISTS, path_and_watch("/"))[0], 0, number)
         self.ensemble.server_log(1).wait_for("wait for tenants' rates")

@@ -183,7 +183,6 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
         with open(f"/proc/{node.pid}/status") as status:
             most = int(re.search(r"VmHWM:\s*(\d+) kB", status.read())[1]) << 10
         self.assertLess(most, memory)
-        self.wait_for_line(node, "does not read its replies")
 
     def test_a_limit_of_file_sizes_is_named(self):
         def small_files():

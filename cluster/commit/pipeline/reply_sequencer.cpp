@@ -8,10 +8,11 @@ namespace troupe::commit {
 void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op op, std::string_view body,
                                     effects& fx) {
   if (!client.has_room_for(body.size())) return connections_.close(client, fx);
-  const auto work = static_cast<std::uint32_t>(reads_.estimate_work(client, op, body));
-  const auto reserved_bytes = reads_.reserve_reply(client, op, body);
+  const auto work = static_cast<std::uint32_t>(reads_.estimate_work(op, body));
   client.queued_read_work += work;
-  client.queue.push({waiting::kind::local, op, xid, std::string(body), false, client.creds, {}, work, reserved_bytes});
+  waiting read{waiting::kind::local, op, xid, std::string(body), false, client.creds, {}, work};
+  reads_.reserve_reply(client, read);
+  client.queue.push(std::move(read));
   if (client.queue.front_number() < client.end_of_questions)
     client.end_of_reads_behind_questions = client.queue.front_number() + client.queue.size();
 }
@@ -46,7 +47,7 @@ void reply_sequencer::drain(connection& client, effects& fx) {
     client.queue.pop_moved(request.bytes.size());
     if (request.what == waiting::kind::local) {
       client.queued_read_work -= request.work;
-      if (request.reserved_bytes != 0) reads_.cancel_reservation(client, request);
+      reads_.cancel_reservation(client, request);
       if (!client.deferred_frames.empty()) connections_.schedule(client);
       if (!reads_.answer(client, request.creds, request.xid, request.op, request.bytes, fx)) return;
     } else if (!request.bytes.empty()) {
@@ -55,6 +56,7 @@ void reply_sequencer::drain(connection& client, effects& fx) {
       if (then == after_reply::close) return;
     }
   }
+  if (client.queue.empty() && !client.deferred_frames.empty()) connections_.schedule(client);
 }
 
 }  // namespace troupe::commit

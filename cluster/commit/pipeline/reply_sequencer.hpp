@@ -37,7 +37,7 @@ class reply_sequencer {
     connections_.send(client, then, fx, write);
     if (then == after_reply::close) return;
     client.queue.pop();
-    if (!client.queue.empty()) drain(client, fx);
+    if (!client.queue.empty() || !client.deferred_frames.empty()) drain(client, fx);
   }
   /// Request `number` was made by the node itself, so the client expects no reply.
   void complete_silently(connection&, std::uint64_t number, effects&);

@@ -46,7 +46,7 @@ bool would_overtake_read(const connection& client, std::string_view frame) {
 
 bool request_router::is_blocked(const connection& client) const {
   return service_.awaits_leader || client.phase == connection::state::connecting || client.awaits_kerberos ||
-         client.is_held || client.queued_read_work > budget_.units() / queued_reads_divisor;
+         client.is_held || client.awaits_memory || client.queued_read_work > budget_.units() / queued_reads_divisor;
 }
 
 bool request_router::is_linearizable_read(const connection& client, zk::op op, std::string_view body) const {
@@ -90,7 +90,8 @@ void request_router::refuse_linearizable_read(connection& client, std::int32_t x
 void request_router::on_frame(connection& client, std::string_view frame, effects& fx) {
   const bool overtakes = !client.deferred_frames.empty();
   if (client.phase == connection::state::closing) return;
-  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_read(client, frame, arrival_now())) {
+  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_read(client, frame, arrival_now()) &&
+      !to_.memory.hold(client, frame, fx)) {
     const auto verdict = to_.tenants.admit(client, frame, fx);
     if (verdict == throttle::verdict::pass) return route(client, frame, fx);
     if (verdict == throttle::verdict::closed) return;
@@ -186,9 +187,10 @@ void request_router::defer(connection& client, std::string_view frame, effects& 
   if (!is_blocked(client)) connections_.schedule(client);
 }
 
-bool request_router::may_route_first(connection& client) {
+bool request_router::may_route_first(connection& client, effects& fx) {
   const auto& first = client.deferred_frames.front();
-  return !is_blocked(client) && !hold_read(client, first.bytes, first.arrival);
+  return !is_blocked(client) && !hold_read(client, first.bytes, first.arrival) &&
+         !to_.memory.hold(client, first.bytes, fx);
 }
 
 void request_router::route_first(connection& client, effects& fx) {
@@ -208,13 +210,19 @@ void request_router::resume(connection& client, effects& fx) {
     const bool had_its_turn = work_done() - work_before > budget_.units() / turns_per_step;
     if (had_its_turn || budget_.is_spent()) return connections_.schedule(*open);
     auto& next = open->deferred_frames.front();
-    if (hold_read(*open, next.bytes, next.arrival)) return;
+    if (hold_read(*open, next.bytes, next.arrival) || to_.memory.hold(*open, next.bytes, fx)) return;
     if (to_.tenants.admit(*open, next.bytes, fx) != throttle::verdict::pass) return;
     route_first(*open, fx);
   }
 }
 
+void request_router::resume_waiting_for_memory(effects& fx) {
+  while (to_.memory.is_turn_due() && !budget_.is_spent())
+    if (auto* client = to_.memory.take_first(fx)) resume(*client, fx);
+}
+
 void request_router::resume_scheduled(effects& fx) {
+  resume_waiting_for_memory(fx);
   while (connections_.any_scheduled() && !budget_.is_spent())
     if (auto* client = connections_.take_scheduled()) resume(*client, fx);
   if (to_.tenants.is_round_due()) to_.tenants.run_round(*this, fx);

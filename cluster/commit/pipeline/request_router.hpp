@@ -4,7 +4,7 @@
 /// A frame is deferred, and every later frame of its connection with it, during the handshake, between two leaders, when
 /// the step's budget of work is spent, and while many reads wait behind a write of that connection. Such reads must all
 /// be answered in the step that applies the write, because they must not see the next one. Pings overtake.
-/// A read that needs a fresher tree is deferred too, so that no later write of its connection can be applied before it.
+/// A read that needs a fresher tree or memory is deferred too, so that no later write of its connection can be applied before it.
 /// A frame that waits for none of these may still wait for a tenant's rate (tenants/throttle.hpp).
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 #include "cluster/commit/clients/authenticator.hpp"
 #include "cluster/commit/clients/session_opener.hpp"
 #include "cluster/commit/pipeline/actor_questions.hpp"
+#include "cluster/commit/pipeline/memory_wait.hpp"
 #include "cluster/commit/pipeline/proposal_wait.hpp"
 #include "cluster/commit/pipeline/read_barrier.hpp"
 #include "cluster/commit/pipeline/reply_sequencer.hpp"
@@ -34,6 +35,7 @@ class request_router {
     read_barrier& barrier;
     proposal_wait& proposals;
     throttle& tenants;
+    memory_wait& memory;
   };
 
   request_router(const service_state& service, const replica& state, connection_table& connections,
@@ -51,8 +53,9 @@ class request_router {
   void resume(connection&, effects&);
   /// Resumes the scheduled connections in turn, until the budget is spent.
   void resume_scheduled(effects&);
+  void resume_waiting_for_memory(effects&);
   /// Whether the first deferred frame waits for nothing but a turn or a rate. Holds a read that needs a fresher tree.
-  bool may_route_first(connection&);
+  bool may_route_first(connection&, effects&);
   void route_first(connection&, effects&);
 
  private:

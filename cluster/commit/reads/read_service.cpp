@@ -10,14 +10,11 @@
 #include "cluster/commit/reads/reads.hpp"
 #include "cluster/extension/chroot_context.hpp"
 #include "cluster/extension/form.hpp"
-#include "cluster/memory_shares.hpp"
 
 namespace troupe::commit {
 
 void read_service::fit_to_free_memory(std::size_t free_bytes) {
-  const auto two_frames = 2 * static_cast<std::size_t>(settings_.max_request);
-  reply_limit_bytes_ = memory_shares::one_reply.limit(SIZE_MAX, free_bytes);
-  step_limit_bytes_ = memory_shares::replies_of_step.with_least(two_frames).limit(settings_.max_step_bytes, free_bytes);
+  reply_limit_bytes_ = flow::max_reply_bytes(free_bytes);
   subscriptions_.limit_states(reply_limit_bytes_);
 }
 
@@ -26,29 +23,28 @@ bool read_service::is_read_only(const call_request& call) const {
   return type && type->about.read_only;
 }
 
-std::uint64_t read_service::estimate_work(const connection& client, zk::op op, std::string_view body) const {
+std::uint64_t read_service::estimate_work(zk::op op, std::string_view body) const {
   constexpr std::uint64_t of_any_read = 4;
-  constexpr std::uint64_t unknown = 1'000'000;
   if (op == zk::op::get_children || op == zk::op::get_children2) {
     const auto* parent = replica_.db().find(jute::reader(body).ustring());
     return of_any_read + (parent ? replica_.db().child_count(*parent) / 2 : 0);
   }
-  // The replies of the queued reads are built in one step, so on a full node a few large values must defer the next reads.
-  if (op == zk::op::get_data && step_limit_bytes_ < settings_.max_step_bytes)
-    return of_any_read + work_of_bytes(estimate_reply_bytes(client, op, body));
-  if (op == zk::op::filtered_list || op == zk::op::list_with_stat_and_data || op == zk::op::list_recursive)
-    return unknown;
-  if (op == zk::op::get_ephemerals || op == zk::op::multi_read || op == zk::op::subscribe) return unknown;
-  return is_call(client, op, body) ? unknown : of_any_read + body.size() / 16;
+  return of_any_read + body.size() / 16;
 }
 
-/// Reads of unknown work need no estimate: the router defers all that follows such a read until it is answered.
+bool read_service::has_open_ended_reply(const connection& client, zk::op op, std::string_view body) const {
+  if (op == zk::op::filtered_list || op == zk::op::list_with_stat_and_data || op == zk::op::list_recursive) return true;
+  if (op == zk::op::get_ephemerals || op == zk::op::multi_read || op == zk::op::subscribe) return true;
+  if (op == zk::op::create_container) op = zk::op::create2;  // as in the router
+  return is_call(client, op, body) && is_read_only(decode_call(op, body));
+}
+
 std::size_t read_service::estimate_reply_bytes(const connection& client, zk::op op, std::string_view body) const {
   constexpr std::size_t header_and_stat_bytes = 88;
   const bool lists = op == zk::op::get_children || op == zk::op::get_children2;
-  if (!lists && op != zk::op::get_data && op != zk::op::get_acl) return header_and_stat_bytes;
+  if (!has_measurable_reply(op)) return header_and_stat_bytes;
   // The writes before the read may create or enlarge the znode.
-  const auto bytes = header_and_stat_bytes + client.largest_write_bytes;
+  const auto bytes = header_and_stat_bytes + (client.queue.empty() ? 0 : client.largest_write_bytes);
   const auto& db = replica_.db();
   const auto* node = db.find(jute::reader(body).ustring());
   if (!node) return bytes;
@@ -61,19 +57,38 @@ std::size_t read_service::estimate_reply_bytes(const connection& client, zk::op 
   return bytes + encoded.size();
 }
 
-std::uint32_t read_service::reserve_limited_reply(const connection& client, zk::op op, std::string_view body) {
+void read_service::reserve_reply(connection& client, waiting& read) {
+  const auto bytes = std::min(estimate_reply_bytes(client, read.op, read.bytes), settings_.max_step_bytes);
+  read.expected_bytes = static_cast<std::uint32_t>(bytes);
+  ledger_.set_expected(client.replies, client.replies.expected_bytes + bytes);
   auto& accounts = meters_.accounts;
-  const auto& tenants = accounts.tenants_of(client, op, body);
-  if (!accounts.limits_bytes(tenants)) return 0;
-  const auto bytes = std::min(estimate_reply_bytes(client, op, body), settings_.max_step_bytes);
+  if (accounts.empty()) return;
+  const auto& tenants = accounts.tenants_of(client, read.op, read.bytes);
+  if (!accounts.limits_bytes(tenants)) return;
   accounts.take(tenants, 0, bytes);
-  return static_cast<std::uint32_t>(bytes);
+  read.reserved_bytes = read.expected_bytes;
 }
 
-bool read_service::has_budget(connection& client, const stream_batch& stream) const {
-  if (std::exchange(client.step, step_) != step_) client.step_bytes = 0;
-  const auto max_per_connection = std::min(max_step_bytes_per_connection, step_limit_bytes_ / 2);
-  return stream.bytes.size() <= step_limit_bytes_ && client.step_bytes <= max_per_connection;
+void read_service::cancel_reservation(connection& client, const waiting& read) {
+  ledger_.set_expected(client.replies, client.replies.expected_bytes - read.expected_bytes);
+  if (read.reserved_bytes != 0) meters_.accounts.refund(client, read.op, read.bytes, read.reserved_bytes);
+}
+
+std::size_t read_service::finish_reply(connection& client, std::size_t begin, flow::body_ref body,
+                                       stream_batch& stream) {
+  auto bytes = stream.bytes.size() - begin;
+  const auto header_end = begin + flow::header_bytes;
+  if (!body && ledger_.shares(bytes)) body = ledger_.add({}, stream.bytes.substr(header_end));
+  if (body) {
+    bytes = flow::header_bytes + body->bytes->size();
+    stream.bytes.resize(header_end);
+    set_frame_size(stream.bytes, begin, bytes);
+    stream.bodies.push_back(body->bytes);
+    stream.items.back().size = flow::header_bytes;
+    stream.items.back().index = static_cast<std::uint32_t>(stream.bodies.size());
+  }
+  ledger_.on_built(client.replies, bytes, body);
+  return bytes;
 }
 
 bool read_service::answer(connection& client, const credentials_pointer& creds, std::int32_t xid, zk::op op,
@@ -83,14 +98,14 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     connections_.send_status(client, xid, replica_.zxid(), zk::err::ok, after_reply::close, fx);
     return false;
   }
-  if (!has_budget(client, fx.stream)) {
+  if (fx.stream.bytes.size() > settings_.max_step_bytes) {
     fx.log.emplace_back(
-        "closed a client's connection: its pending replies exceed the node's memory limit; send fewer reads at once, "
-        "or raise `memory`");
+        "closed a client's connection: too many large replies wait behind one write; send fewer reads at once");
     connections_.close(client, fx);
     return false;
   }
   const auto reply_begin = fx.stream.bytes.size();
+  flow::body_ref shared;
   if (is_call(client, op, body)) {
     answer_call(client, *creds, xid, op, body, fx.stream);
   } else if (about(op).by == service::read) {
@@ -105,15 +120,18 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
       reader.keeper = &keeper_.at_level(replica_.db().level());
       reader.is_clickhouse = client.is_clickhouse;
     }
-    answer_read(replica_.db(), reader, xid, op, body, fx.stream);
+    reader.ledger = &ledger_;
+    const auto warnings = fx.log.size();
+    shared = answer_read(replica_.db(), reader, xid, op, body, fx.stream);
+    if (fx.log.size() != warnings) ++fx.memory_refusals;
   } else {
     return answer_other(client, xid, op, body, fx);
   }
-  meters_.on_read_reply(client, op, body, fx.stream.bytes.size() - reply_begin);
+  const auto bytes = finish_reply(client, reply_begin, std::move(shared), fx.stream);
+  meters_.on_read_reply(client, op, body, bytes);
   if (audit_.enabled() && error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::no_auth)
     audit_.record_refusal(client, creds, op, body, zk::err::no_auth, fx);
-  count_work(1 + work_of_bytes(fx.stream.bytes.size() - reply_begin));
-  client.step_bytes += fx.stream.bytes.size() - reply_begin;
+  count_work(1 + work_of_bytes(bytes));
   return true;
 }
 
@@ -140,6 +158,7 @@ bool read_service::answer_other(connection& client, std::int32_t xid, zk::op op,
     const auto state_bytes_before = fx.stream.state_bytes;
     if (subscriptions_.subscribe(client, xid, body, fx.stream)) {
       meters_.on_read_reply(client, op, body, fx.stream.state_bytes - state_bytes_before);
+      ledger_.on_state(fx.stream.state_bytes - state_bytes_before);
       return true;
     }
     connections_.close(client, fx);

@@ -1,6 +1,6 @@
 #pragma once
 /// Answers the requests that need no leader: reads, read-only request types, watches, subscriptions, and the end of a
-/// local session. Limits how much one step may answer.
+/// local session. Counts the replies in the memory pool.
 
 #include <cstdint>
 #include <memory>
@@ -20,12 +20,18 @@ inline bool is_call(const connection& client, zk::op op, std::string_view body) 
   return (op == zk::op::call && on_actor_port(client.id)) || calls(op, body);
 }
 
+/// Whether the reply may be large, and the tree tells its size in advance.
+inline bool has_measurable_reply(zk::op op) {
+  return op == zk::op::get_data || op == zk::op::get_children || op == zk::op::get_children2 || op == zk::op::get_acl;
+}
+
 class read_service {
  public:
   /// `types`: null if there are no request types.
   read_service(const settings& config, std::shared_ptr<const extension::request_types> types, const node_clock& clock,
                replica& state, connection_table& connections, session_table& sessions,
-               subscription_service& subscriptions, const audit_recorder& audit, tenant_meters& meters)
+               subscription_service& subscriptions, const audit_recorder& audit, tenant_meters& meters,
+               flow::reply_ledger& ledger)
       : settings_(config),
         types_(std::move(types)),
         clock_(clock),
@@ -34,30 +40,27 @@ class read_service {
         sessions_(sessions),
         subscriptions_(subscriptions),
         audit_(audit),
-        meters_(meters) {}
+        meters_(meters),
+        ledger_(ledger) {}
 
-  /// Must be called at the start of each event that may answer reads. Renews the connections' reply budgets.
-  void begin_step() { ++step_; }
   void fit_to_free_memory(std::size_t free_bytes);
   bool is_read_only(const call_request&) const;
-  /// What `answer` will cost (base/work.hpp). Very high if only the answer can tell.
-  std::uint64_t estimate_work(const connection&, zk::op, std::string_view body) const;
-  /// A read behind a write is answered when that write is applied, whatever the rates allow by then. Its tenants are
-  /// therefore charged for the expected reply in advance. Returns those bytes.
-  std::uint32_t reserve_reply(const connection& client, zk::op op, std::string_view body) {
-    return meters_.accounts.empty() ? 0 : reserve_limited_reply(client, op, body);
-  }
+  /// What `answer` will cost (base/work.hpp).
+  std::uint64_t estimate_work(zk::op, std::string_view body) const;
+  /// Whether the request is a read of which only the answer can tell the size.
+  bool has_open_ended_reply(const connection&, zk::op, std::string_view body) const;
+  std::size_t estimate_reply_bytes(const connection&, zk::op, std::string_view body) const;
+  /// A read behind a write is answered when that write is applied, whatever the pool and the rates allow by then. So both are
+  /// charged for the expected reply in advance.
+  void reserve_reply(connection&, waiting& read);
   /// Call it before `answer`, which charges the real size.
-  void cancel_reservation(const connection& client, const waiting& read) {
-    meters_.accounts.refund(client, read.op, read.bytes, read.reserved_bytes);
-  }
+  void cancel_reservation(connection&, const waiting& read);
   /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
   bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
 
  private:
-  std::uint32_t reserve_limited_reply(const connection&, zk::op, std::string_view body);
-  std::size_t estimate_reply_bytes(const connection&, zk::op, std::string_view body) const;
-  bool has_budget(connection&, const stream_batch&) const;
+  /// Makes a shared body of the last reply if that is large, and counts the reply. Returns its size.
+  std::size_t finish_reply(connection&, std::size_t begin, flow::body_ref, stream_batch&);
   void answer_call(const connection&, const tree::credentials&, std::int32_t xid, zk::op, std::string_view body,
                    stream_batch&);
   bool answer_other(connection&, std::int32_t xid, zk::op, std::string_view body, effects&);
@@ -71,9 +74,8 @@ class read_service {
   subscription_service& subscriptions_;
   const audit_recorder& audit_;
   tenant_meters& meters_;
+  flow::reply_ledger& ledger_;
   keeper_znodes keeper_;
-  std::uint64_t step_ = 0;
-  std::size_t step_limit_bytes_ = settings_.max_step_bytes;
   std::size_t reply_limit_bytes_ = SIZE_MAX;
 };
 

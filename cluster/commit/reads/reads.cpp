@@ -19,6 +19,27 @@ namespace perm = zk::perm;
 /// ZooKeeper promises no order. A list that a person may read is sorted; sorting a long one would triple its cost.
 constexpr std::size_t max_sorted_ephemerals = 5'000;
 
+/// Every change of a value or of a list of children changes the Stat.
+std::string key_of_result(zk::op op, std::string_view path, const zk::stat& stat) {
+  std::string key(path);
+  jute::writer out(key);
+  out.i32(static_cast<std::int32_t>(op));
+  zk::write(out, stat);
+  return key;
+}
+
+flow::body_ref share_value(flow::reply_ledger& ledger, std::string_view path, std::string_view data,
+                           const zk::stat& stat) {
+  auto key = key_of_result(zk::op::get_data, path, stat);
+  if (auto known = ledger.find(key)) return known;
+  std::string bytes;
+  bytes.reserve(sizeof(std::int32_t) + data.size() + sizeof stat);
+  jute::writer out(bytes);
+  out.buffer(data);
+  zk::write(out, stat);
+  return ledger.add(std::move(key), std::move(bytes));
+}
+
 err list_children(reading& asked, jute::reader& body, bool with_stat) {
   auto path = zk::read_path(body);
   auto watch = body.boolean();
@@ -26,9 +47,21 @@ err list_children(reading& asked, jute::reader& body, bool with_stat) {
   auto* node = asked.find(path);
   if (!node) return err::no_node;
   if (!asked.may(*node, perm::read)) return err::no_auth;
-  if (!asked.write_children(*node)) return err::system_error;
+  const auto key = [&] {
+    return key_of_result(with_stat ? zk::op::get_children2 : zk::op::get_children, path, asked.db.stat_of(*node));
+  };
+  if (asked.ledger && asked.ledger->has_bodies()) asked.shared = asked.ledger->find(key());
+  if (!asked.shared) {
+    auto& bytes = asked.stream.bytes;
+    const auto begin = bytes.size();
+    if (!asked.write_children(*node)) return err::system_error;
+    if (with_stat) zk::write(asked.out, asked.db.stat_of(*node));
+    if (asked.ledger && asked.ledger->shares(bytes.size() - begin)) {
+      asked.shared = asked.ledger->add(key(), bytes.substr(begin));
+      bytes.resize(begin);
+    }
+  }
   if (watch) asked.leave_watch(watch_table::child, path);
-  if (with_stat) zk::write(asked.out, asked.db.stat_of(*node));
   return err::ok;
 }
 
@@ -55,7 +88,7 @@ err run_read(const operation_type& row, reading& asked, jute::reader& body) {
   const auto error = row.read(asked, body);
   // As in ZooKeeper, only reads of data, Stat and children count.
   if (error == err::ok && row.in_multi && asked.who.traffic)
-    asked.who.traffic->on_read(path, asked.stream.bytes.size() - begin);
+    asked.who.traffic->on_read(path, asked.shared ? asked.shared->bytes->size() : asked.stream.bytes.size() - begin);
   return error;
 }
 
@@ -135,6 +168,11 @@ err read_data(reading& asked, jute::reader& body) {
   if (watch) asked.leave_watch(watch_table::data, path);
   std::string scratch;
   const auto [data, stat] = asked.contents(path, *node, scratch);
+  // Data that does not come from the tree changes without its Stat.
+  if (asked.ledger && asked.ledger->shares(data.size()) && data.data() == asked.db.data_of(*node).data()) {
+    asked.shared = share_value(*asked.ledger, path, data, stat);
+    return err::ok;
+  }
   data.data() ? asked.out.buffer(data) : asked.out.null_buffer();
   zk::write(asked.out, stat);
   return err::ok;
@@ -213,6 +251,7 @@ err who_am_i(reading& asked, jute::reader&) {
 err multi_read(reading& asked, jute::reader& body) {
   const bool is_widened = asked.who.keeper != nullptr;
   asked.ignores_watches = !is_widened;
+  asked.ledger = nullptr;
   for (;;) {
     auto type = body.i32();
     auto done = body.boolean();
@@ -231,15 +270,21 @@ err multi_read(reading& asked, jute::reader& body) {
       asked.stream.bytes.resize(begin);
       write_failed_read(asked, op, error);
     }
-    if (asked.stream.bytes.size() - asked.frame > asked.who.multi_read_limit_bytes) return err::quota_exceeded;
+    if (asked.stream.bytes.size() - asked.frame <= asked.who.multi_read_limit_bytes) continue;
+    if (asked.who.warnings && asked.who.multi_read_limit_bytes == asked.who.list_limit_bytes)
+      asked.who.warnings->push_back("refused a multiRead (QUOTAEXCEEDED): the free memory allows a reply of " +
+                                    std::to_string(asked.who.list_limit_bytes >> 20) +
+                                    " MiB; read fewer znodes at once, or raise `memory`");
+    return err::quota_exceeded;
   }
   write_multi_header(asked.out, -1, true, -1);
   return err::ok;
 }
 
-void answer_read(const tree::database& db, const reader_of_znodes& who, std::int32_t xid, zk::op op,
-                 std::string_view body, stream_batch& stream) {
+flow::body_ref answer_read(const tree::database& db, const reader_of_znodes& who, std::int32_t xid, zk::op op,
+                           std::string_view body, stream_batch& stream) {
   reading asked{db, who, stream, jute::writer(stream.bytes)};
+  asked.ledger = who.ledger;
   auto begin = asked.frame = asked.out.begin_frame();
   write_reply_header(asked.out, xid, db.zxid(), err::ok);
   jute::reader in(body);
@@ -255,6 +300,7 @@ void answer_read(const tree::database& db, const reader_of_znodes& who, std::int
     item->refusable = true;
   }
   push_reply(stream, who.conn, begin);
+  return std::move(asked.shared);
 }
 
 }  // namespace troupe::commit

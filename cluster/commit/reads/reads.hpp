@@ -9,6 +9,7 @@
 
 #include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/commit/stream.hpp"
+#include "cluster/flow/reply_ledger.hpp"
 #include "cluster/tree/database.hpp"
 
 namespace troupe::commit {
@@ -27,7 +28,8 @@ struct reader_of_znodes {
   namespace_traffic* traffic = nullptr;
   std::size_t multi_read_limit_bytes = max_multi_read_bytes;  ///< lower on a node with little memory
   std::size_t list_limit_bytes = SIZE_MAX;                    ///< of one list of children or ephemeral znodes
-  std::vector<std::string>* warnings = nullptr;
+  std::vector<std::string>* warnings = nullptr;               ///< gets one for each refusal for lack of memory
+  flow::reply_ledger* ledger = nullptr;
 };
 
 /// One read in progress: its reply is written behind the frame's header, and cut back to an error if it fails.
@@ -36,8 +38,10 @@ struct reading {
   const reader_of_znodes& who;
   stream_batch& stream;
   jute::writer out;
-  std::size_t frame = 0;         ///< where the reply begins in stream.bytes
-  bool ignores_watches = false;  ///< as ZooKeeper's multiRead does
+  std::size_t frame = 0;                 ///< where the reply begins in stream.bytes
+  bool ignores_watches = false;          ///< as ZooKeeper's multiRead does
+  flow::reply_ledger* ledger = nullptr;  ///< null: the result is not shared with other readers
+  flow::body_ref shared{};               ///< the result, if it is not in the stream
 
   /// ZooKeeper's root has two names, "/" and "", for those who read.
   const tree::znode* find(std::string_view path) const { return db.find(path.empty() ? "/" : path); }
@@ -68,8 +72,8 @@ zk::err multi_read(reading&, jute::reader& body);
 
 /// Answers one request: appends the watches that it leaves, then its reply, so that the stream holds both at the same
 /// position in the order of changes. A read leaves a watch only if it succeeds; exists of a missing znode, which waits
-/// for its creation, does too.
-void answer_read(const tree::database&, const reader_of_znodes&, std::int32_t xid, zk::op, std::string_view body,
-                 stream_batch&);
+/// for its creation, does too. If a body is returned, the stream has only the header of the reply.
+flow::body_ref answer_read(const tree::database&, const reader_of_znodes&, std::int32_t xid, zk::op,
+                           std::string_view body, stream_batch&);
 
 }  // namespace troupe::commit

@@ -22,7 +22,7 @@ bool subscription_service::subscribe(connection& client, std::int32_t xid, std::
   }
   auto with_state = wanted;
   if (error == zk::err::ok && wanted.since == 0) {
-    if (stream.state_bytes > std::min(max_step_state_bytes, state_limit_bytes_)) return false;
+    if (stream.state_bytes > max_step_state_bytes) return false;
     if (auto state = state_of(replica_.db(), *client.creds, wanted, false, state_limit_bytes_))
       with_state.state = std::move(*state);
     else

@@ -125,7 +125,7 @@ throttle::verdict throttle::release_one(conn_id id, request_router& router, effe
     return verdict::closed;
   }
   auto& held = held_.at(id);
-  held.missed_turn = !router.may_route_first(*client);
+  held.missed_turn = !router.may_route_first(*client, fx);
   if (held.missed_turn) return verdict::wait;
   const auto result = judge(*client, client->deferred_frames.front().bytes, &held, fx);
   if (result == verdict::closed) held_.erase(id);

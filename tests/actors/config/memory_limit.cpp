@@ -55,26 +55,5 @@ TEST_CASE("limits of cgroups of version 1 hold too") {
   CHECK(megabytes(root) == 8192);
 }
 
-TEST_CASE("the ports' bounds together leave half of a small memory, and a large one changes nothing") {
-  const gateway::options usual;
-  for (const std::size_t ports : {1, 2}) {
-    gateway::options o;
-    const std::size_t memory = std::size_t{512} << 20;
-    fit_to_memory(o, memory, ports);
-    CHECK(ports * (o.max_output_total + o.max_partial_total + o.max_outstanding_bytes_total) <= memory / 2);
-    CHECK(o.max_output < o.max_output_total);
-    CHECK(o.max_partial_total > o.max_frame);
-  }
-  gateway::options large;
-  fit_to_memory(large, std::size_t{64} << 30, 2);
-  CHECK(large.max_output_total == usual.max_output_total);
-  CHECK(large.max_output == usual.max_output);
-  CHECK(large.max_partial_total == usual.max_partial_total);
-  CHECK(large.max_outstanding_bytes_total == usual.max_outstanding_bytes_total);
-  gateway::options unknown;
-  fit_to_memory(unknown, 0, 1);
-  CHECK(unknown.max_output_total == usual.max_output_total);
-}
-
 }  // namespace
 }  // namespace troupe

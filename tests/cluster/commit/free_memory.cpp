@@ -18,31 +18,27 @@ TEST_CASE("a full node refuses a long list of ephemeral znodes, and gives a shor
   CHECK(owner.call(op::get_ephemerals, body().str("/10")).error() == err::ok);
 }
 
-TEST_CASE("a full node defers large reads behind a write instead of closing their connection") {
-  constexpr std::uint64_t budget = 20'000;
-  constexpr int reads = 20;
+TEST_CASE(
+    "a large read waits for the pool, a later write stays behind it, and a small read of another client does not "
+    "wait") {
   ensemble e;
-  client reader{e};
-  reader.connect();
-  REQUIRE(reader.call(op::create, create_body("/large", std::string(500'000, 'x'))).error() == err::ok);
-  e.at(ensemble::leader).fit_to_free_memory(0);
+  client first{e};
+  client second{e};
+  client small{e};
+  for (auto* one : {&first, &second, &small}) one->connect();
+  REQUIRE(first.call(op::create, create_body("/large", std::string(500'000, 'x'))).error() == err::ok);
+  e.at(ensemble::leader).on_pool({.sizes = {.shared_bytes = SIZE_MAX}, .capacity = 400'000});
+  REQUIRE(first.call(op::get_data, path_watch("/large")).error() == err::ok);
+  second.send(op::get_data, path_watch("/large"));
+  second.send(op::set_data, set_body("/large", ""));
+  e.commit();
+  CHECK(small.call(op::get_data, path_watch("/")).error() == err::ok);
+  REQUIRE_FALSE(second.take());
 
   request_batch batch;
-  const auto add = [&](op what, std::string_view rest) {
-    const std::string frame = body().i32(1).i32(static_cast<int>(what)).raw(rest);
-    batch.items.push_back({reader.conn(), request_batch::kind::frame, static_cast<std::uint32_t>(batch.bytes.size()),
-                           static_cast<std::uint32_t>(frame.size())});
-    batch.bytes += frame;
-  };
-  add(op::create, create_body("/small"));
-  for (int i = 0; i < reads; ++i) add(op::get_data, body().str("/large").flag(false));
-  e.step(ensemble::leader, budget, [&](auto& node, auto& fx) { node.on_requests(batch, e.now_ms, fx); });
+  batch.add_sent(first.conn(), 500'000);
+  e.step(ensemble::leader, 1'000'000, [&](auto& node, auto& fx) { node.on_requests(batch, e.now_ms, fx); });
   e.commit();
-  while (e.step(ensemble::leader, budget, [&](auto& node, auto& fx) { node.resume(e.now_ms, fx); }).wants_turn) {
-  }
-
-  int replies = 0;
-  while (reader.take()) ++replies;
-  CHECK(replies == 1 + reads);
-  CHECK_FALSE(reader.ended());
+  CHECK(second.take().value().frame.size() > 500'000);
+  CHECK(second.take().value().error() == err::ok);
 }

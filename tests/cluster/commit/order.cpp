@@ -48,24 +48,6 @@ TEST_CASE_FIXTURE(order_fixture, "a read between two writes sees the first and n
 }
 
 TEST_CASE_FIXTURE(order_fixture,
-                  "a client that asks for more in one step than would be kept for it is closed before all is built") {
-  constexpr std::size_t size = 1'000'000, fit = commit::max_step_bytes_per_connection / size + 1;
-  c.call(op::create, create_body("/big", std::string(size, 'x')));
-  client other(e);
-  other.connect();
-  c.send(op::set_data,
-         set_body("/big", std::string(size, 'y')));  // the reads wait for it, and are answered in one step
-  for (std::size_t i = 0; i < 2 * fit; ++i) c.send(op::get_data, path_watch("/big"));
-  other.send(op::exists, path_watch("/big"));
-  e.commit();
-  std::size_t replies = 0;
-  while (c.take()) ++replies;
-  CHECK(replies == 1 + fit);
-  CHECK(c.ended());
-  CHECK(other.take()->error() == err::ok);
-}
-
-TEST_CASE_FIXTURE(order_fixture,
                   "a read behind a write is judged by the identities that its connection had when it came") {
   client c(e);
   c.connect();

@@ -2,7 +2,6 @@
 
 #include "cluster/health/disk_speed.hpp"
 #include "cluster/health/memory_budget.hpp"
-#include "cluster/health/request_size_limit.hpp"
 #include "cluster/health/transfer_policy.hpp"
 
 namespace troupe::health {
@@ -247,25 +246,13 @@ TEST_CASE_FIXTURE(three_voters, "a small member limits large requests until the 
   CHECK_FALSE(known.is_outgrown(3, {2000 * mib}, members));
 }
 
-TEST_CASE("a small member lowers the limit on a request at once") {
-  request_size_limit limit;
-  CHECK(limit.update({1600 * mib, 1600 * mib, 0, 3}, 0) == 100 * mib);
-  CHECK(limit.update({1600 * mib, 1600 * mib, 0, 3, 160 * mib}, 1) == 10 * mib);
-}
-
-TEST_CASE("the limit on a request follows the tree at once, and other use of memory only when it lasts") {
-  request_size_limit limit;
-  const auto limit_mib = [&](std::uint64_t own_mib, std::uint64_t voters_mib, std::uint64_t tree_mib,
-                             std::int64_t now_ms) {
-    return limit.update({own_mib * mib, voters_mib * mib, tree_mib * mib, 3}, now_ms).value_or(0) / mib;
-  };
-  CHECK(limit_mib(320, 0, 0, 0) == 0);
-  CHECK(limit_mib(320, 240, 0, 100) == 15);
-  CHECK(limit_mib(160, 0, 80, 200) == 10);
-  CHECK(limit_mib(32, 32, 80, request_size_limit::period_ms) == 10);
-  CHECK(limit_mib(32, 32, 80, 2 * request_size_limit::period_ms) == 2);
-  CHECK(limit_mib(1, 1, 200, 2 * request_size_limit::period_ms) == 1);
-  CHECK(request_size_limit().update({}, 0) == unlimited);
+TEST_CASE("the pool follows the tree and not its own use, and the tree grows while the pool is full") {
+  memory_budget budget(1000 * mib);
+  CHECK(budget.update({.tree = 84 * mib}).pool_bytes == 400 * mib);
+  const auto busy = budget.update({.tree = 84 * mib, .replies = 400 * mib});
+  CHECK(busy.pool_bytes == 400 * mib);
+  CHECK(busy.tree_bytes == 484 * mib);
+  CHECK(budget.update({.tree = 884 * mib}).pool_bytes == 30 * mib);
 }
 
 TEST_CASE("memory is set aside for reading a value that is larger than the default limit") {
