@@ -159,7 +159,9 @@ class ClientBuffers(harness.EnsembleTest):
             self.assertEqual(self.writer.request(raw.DELETE, raw.string(path) + bytes(4))[0], 0)
         wait_until(lambda: not self.is_connected(watchers[0]), "the watchers are closed")
         why = ("why", "--dir=" + self.ensemble.directory)
-        wait_until(lambda: "unread watch events exceed" in self.ensemble.tool(*why, check=False), "the reason is reported")
+        # Either limit may come first: that on the events, or that on a stall.
+        reason = r"127.0.0.1:%d: (unread watch events exceed|the client does not read)" % watchers[0].socket.getsockname()[1]
+        wait_until(lambda: re.search(reason, self.ensemble.tool(*why, "%#x" % watchers[0].session, check=False)), "the reason is reported")
 
 
 if __name__ == "__main__":

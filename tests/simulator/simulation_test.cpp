@@ -107,6 +107,8 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "wall clock jump",
                                 "clock stands still",
                                 "input that waits for answers",
+                                "read that waits for memory",
+                                "request that waits for memory",
                                 "disk stalled",
                                 "slow disk",
                                 "delivered ahead of the disk",
