@@ -104,13 +104,12 @@ class Service(unittest.TestCase):
 
     def test_voters_that_miss_a_restore_join_later(self):
         self.start(3)
-        self.machines.lose_disks(2)
-        self.machines.kill(3)
-        self.remedy("no-quorum", "systemctl start")
+        self.machines.stop()
         self.assertIn("node 3 is unreachable", self.sh(1, f"sudo troupe restore {CONFIG}"))
-        self.write(b"restored", archived=False)
         self.machines.start()
-        self.sh(3, self.remedy("node-fenced", "resync", node=3))
+        self.write(b"restored", archived=False)
+        for node in 2, 3:
+            self.sh(node, self.remedy("node-fenced", "resync", node))
         self.assert_serves(b"restored")
         self.machines.wait_for(lambda: sorted(map(self.machines.mode, self.machines.nodes), key=str) == ["follower", "follower", "leader"], "all vote")
 
@@ -120,6 +119,8 @@ class Service(unittest.TestCase):
         first, second, _ = (self.write(value, archived=False) for value in (b"first", b"second", b"bad"))
         self.sh(1, f"troupe restore {CONFIG} --replace --to-time={first.mtime}")
         self.assert_serves(b"first")
+        os.chmod(self.machines.repository, 0o2770)
+        self.write(b"on the new timeline")
         self.machines.stop()
         self.assertIn("/before-", self.sh(1, f"troupe restore {CONFIG} --into={DATA} --replace --to-zxid={second.mzxid:#x}"))
         self.machines.start()

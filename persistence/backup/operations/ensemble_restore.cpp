@@ -59,6 +59,18 @@ void require_older_than_mark(const contents& all, const manifest& base, const st
       "; leave --restore-id out to restore anew, or start this node on an empty data-dir to join that restore");
 }
 
+/// For a restore that has used up the archive of its base backup and the nodes' logs before the moment.
+void require_end_of_history(const contents& all, const manifest& base, const moment& when, zxid_t reached) {
+  const auto covered = coverage_of(all, when.known_archived);
+  if (const auto* next = covered.gap_after(all.end_of(base))) throw archive_gap(next->text());
+  if (const auto better = choose(all, when); better && all.end_of(*better) > reached)
+    throw archive_gap("the log of the backup " + base.name + " ends before that moment; use the backup " +
+                      better->name);
+  if (when.zxid)
+    throw invalid_request("no backup reaches that moment: the repository and the replaced data end at " +
+                          to_hex(reached) + other_series_hint(all, when));
+}
+
 std::size_t count_ephemerals(const tree::database& restored) {
   std::size_t count = 0;
   if (restored.ephemeral_count() == 0) return count;
@@ -95,9 +107,10 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
     request_.when.known_archived = 0;
   }
   const auto marked = zxid_in_mark(request_.mark);
-  if (!request_.timeline.empty())
-    request_.base_name =
-        base_on_timeline(all_, request_.timeline, marked ? moment{.zxid = marked} : request_.when).name;
+  if (!request_.timeline.empty()) {
+    const auto when = marked ? moment{.zxid = marked, .allow_gap = !request_.logs.empty()} : archived_moment();
+    request_.base_name = base_on_timeline(all_, request_.timeline, when).name;
+  }
   if (marked) follow_mark(*marked);
   base_ = choose_base(all_, request_.base_name, archived_moment());
   if (!request_.timeline.empty() && !request_.when.allow_gap) stop_before_unreadable_timeline();
@@ -165,11 +178,10 @@ void ensemble_restore::require_fitting_mark(const restore_point& point) const {
       refuse_reused_mark(mark, "names a timeline of the repository that began at another moment");
 }
 
-/// A zxid after the end of the archive may be in the log of a node.
+/// The log of a node may fill a gap, so restore_tree() judges the gap only after it has tried that.
 moment ensemble_restore::archived_moment() const {
   auto when = request_.when;
-  if (when.zxid && !request_.logs.empty() && request_.base_name.empty() && !all_.bases.empty())
-    when.zxid = std::min(*when.zxid, all_.end_of(all_.bases.back()));
+  if ((when.zxid || when.time_ms) && !request_.logs.empty()) when.allow_gap = true;
   return when;
 }
 
@@ -221,11 +233,9 @@ restore_plan ensemble_restore::restore_tree(const std::vector<std::filesystem::p
     const auto continued = continue_from_logs(env_, logs, base_, when, *made.restored);
     made.point = point_of(*made.restored);
     made.point.continued_from = continued.source;
-    if (!continued.source.empty() || continued.passes_moment)
-      made.point.archive_ends_early = !continued.passes_moment && when.zxid != made.point.zxid;
-    if (when.zxid && *when.zxid != made.point.zxid && !when.allow_gap)
-      throw archive_gap("no backup reaches that moment: the repository and the replaced data end at " +
-                        to_hex(made.point.zxid));
+    const bool is_complete = continued.passes_moment || when.zxid == made.point.zxid;
+    if (is_complete || !continued.source.empty()) made.point.archive_ends_early = !is_complete;
+    if (!is_complete && !when.allow_gap) require_end_of_history(all_, base_, when, made.point.zxid);
   }
   require_fitting_mark(made.point);
   return made;

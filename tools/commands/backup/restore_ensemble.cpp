@@ -80,7 +80,8 @@ class restore_procedure {
                                   " that may be from before that moment; run this command on its machine");
   }
 
-  /// The first epoch needs every voter, so those that are down begin as observers, as in a recovery.
+  /// The first epoch needs every voter, so those that are down begin as observers, as in a recovery. Without that epoch nothing would
+  /// fence their old data.
   void choose_members() {
     const auto* own = nodes_.find(node_.id);
     const auto before = own != nullptr ? own->members : node_.membership();
@@ -88,12 +89,14 @@ class restore_procedure {
       throw usage_error(own_name() +
                         " is not a voter. Nothing was changed; run this command on the machine of a voter, or run "
                         "`troupe recover` first");
-    if (own == nullptr) return;
-    const auto is_missing = [&](const zab::member& one) { return !one.observer && nodes_.find(one.id) == nullptr; };
+    if (is_standalone()) return;
+    const auto is_missing = [&](const zab::member& one) {
+      return !one.observer && one.id != node_.id && nodes_.find(one.id) == nullptr;
+    };
     const bool lacks_voters = std::ranges::any_of(before.members, is_missing);
     founding_.members.version = before.version;
-    founding_.wanted_voters =
-        std::max(own->wanted_voters, static_cast<std::uint8_t>(lacks_voters ? before.voters() : 0));
+    if (lacks_voters) founding_.wanted_voters = static_cast<std::uint8_t>(before.voters());
+    if (own != nullptr) founding_.wanted_voters = std::max(founding_.wanted_voters, own->wanted_voters);
     for (auto one : before.members) {
       if (nodes_.find(one.id) == nullptr && !nodes_.absent().contains(one.id)) continue;
       if (!members::names_host(one.address)) one.address = nodes_.address_of(one.id);
@@ -135,10 +138,13 @@ class restore_procedure {
     if (!of_other_history.empty())
       std::cout << "; the different history of " << backup::node_list_text(of_other_history);
     std::cout << "; all sessions and ephemeral znodes.\nThe present files move to DATA-DIR/before-TIME.\n";
+    if (point.left_out_until == 0 && point.continued_from.empty() && newest > point.zxid)
+      std::cout << "To keep what only the nodes have, name a later moment, such as --to-zxid=" << to_hex(newest)
+                << ".\n";
     if (nodes_.absent().size() > nodes_.absent().count(node_.id))
       std::cout
           << "Make sure that the unreachable nodes are down: behind a network partition they may go on serving.\n"
-             "They join when they start without data. If they have data, `troupe status` there prints the step.\n";
+             "They join when they start without data, or after `touch DATA-DIR/resync`. Otherwise they are fenced.\n";
   }
 
   void require_consent() const {
@@ -178,7 +184,7 @@ class restore_procedure {
     const auto result =
         with_progress("restoring", [&](const auto& told) { return operation.execute(told, on_written); });
     if (is_new) give_to_service_user(node_.data_dir, place_);
-    if (runs_ && !is_standalone()) record_members(make_zxid(backup::epoch_in_mark(result.mark).value(), 1));
+    if (!is_standalone()) record_members(make_zxid(backup::epoch_in_mark(result.mark).value(), 1));
     nodes_.make_follow(node_.id, {result.history, result.mark}, founding_.members, true, founding_.wanted_voters);
     return result.mark;
   }
@@ -213,7 +219,8 @@ class restore_procedure {
 
   void finish(const std::string& mark) {
     if (!runs_) {
-      std::cout << "Restored. Start " << own_name() << (is_standalone() ? ".\n" : ", and then all other voters.\n");
+      std::cout << "Restored. Start " << own_name()
+                << (is_standalone() ? ".\n" : " first, and then the other nodes.\n");
       return;
     }
     if (is_standalone())
