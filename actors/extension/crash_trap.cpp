@@ -2,7 +2,6 @@
 
 #include <dlfcn.h>
 #include <execinfo.h>
-#include <pthread.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <ucontext.h>
@@ -14,6 +13,7 @@
 #include <span>
 #include <vector>
 
+#include "actors/extension/handler_stack.hpp"
 #include "actors/extension/quarantine.hpp"
 
 namespace troupe::actors {
@@ -40,12 +40,16 @@ std::map<const void*, std::string>* plugins_by_base = nullptr;
 struct trap_state {
   std::atomic<std::atomic<const char*>*> cause{nullptr};  ///< null: no handler runs
   std::atomic<bool> is_in_node{false};
-  const std::string* request_type = nullptr;
-  std::uintptr_t stack_bottom = 0;
+  std::array<char, 80> request_type{};  ///< not on the heap, which the handler may overwrite
+  handler_stack* stack = nullptr;
 };
 constinit thread_local trap_state this_trap;
+/// A handler that runs or has crashed may have corrupted the memory in which another thread crashes.
+std::atomic<const char*> running_type{nullptr};
+std::atomic<const char*> crashed_type{nullptr};
 
 [[noreturn]] void stop_this_thread(const char* cause) {
+  crashed_type = this_trap.request_type.data();
   *this_trap.cause = cause;
   for (;;) ::pause();
 }
@@ -56,13 +60,7 @@ class trapped_thread {
   trapped_thread() {
     const stack_t own{signal_stack_.data(), 0, signal_stack_.size()};
     ::sigaltstack(&own, &previous_);
-    pthread_attr_t attributes;
-    if (::pthread_getattr_np(::pthread_self(), &attributes) != 0) return;
-    void* bottom = nullptr;
-    std::size_t size = 0;
-    ::pthread_attr_getstack(&attributes, &bottom, &size);
-    ::pthread_attr_destroy(&attributes);
-    this_trap.stack_bottom = reinterpret_cast<std::uintptr_t>(bottom);
+    this_trap.stack = &stack_;
   }
   /// exit() destroys the objects of the calling thread before anything else.
   ~trapped_thread() {
@@ -73,9 +71,10 @@ class trapped_thread {
  private:
   std::vector<char> signal_stack_ = std::vector<char>(128 << 10);
   stack_t previous_{};
+  handler_stack stack_;
 };
 
-/// A write that faults just past mapped memory has probably overwritten that memory on its way.
+/// A write that faults just outside mapped memory has probably overwritten that memory on its way.
 bool is_overrun(const siginfo_t& info, [[maybe_unused]] const ucontext_t& context) {
   if (info.si_signo != SIGSEGV || info.si_code <= 0) return false;
 #ifdef __x86_64__
@@ -86,9 +85,12 @@ bool is_overrun(const siginfo_t& info, [[maybe_unused]] const ucontext_t& contex
   const auto page_bytes = static_cast<std::uintptr_t>(::getpagesize());
   const auto address = reinterpret_cast<std::uintptr_t>(info.si_addr);
   const auto page = address - address % page_bytes;
-  const bool is_stack_guard = page + page_bytes == this_trap.stack_bottom;
-  if (is_stack_guard || page == 0 || address - page >= widest_stride_bytes) return false;
-  return ::msync(reinterpret_cast<void*>(page - page_bytes), page_bytes, MS_ASYNC) == 0;
+  if (page == 0 || this_trap.stack->contains(address)) return false;
+  const auto is_mapped = [&](std::uintptr_t at) {
+    return ::msync(reinterpret_cast<void*>(at), page_bytes, MS_ASYNC) == 0;
+  };
+  if (address - page < widest_stride_bytes) return is_mapped(page - page_bytes);
+  return page + page_bytes - address <= widest_stride_bytes && is_mapped(page + page_bytes);
 }
 
 const std::string* plugin_on_stack() {
@@ -106,9 +108,13 @@ const std::string* plugin_on_stack() {
 void on_fatal_signal(int number, siginfo_t* info, void* context) {
   const auto& fatal = *std::ranges::find(fatal_signals, number, &fatal_signal::number);
   const bool is_of_this_thread = info->si_code > 0 || (info->si_code == SI_TKILL && info->si_pid == ::getpid());
+  const char* suspect = crashed_type != nullptr ? crashed_type.load() : running_type.load();
   if (is_of_this_thread && this_trap.cause != nullptr) {
     if (!this_trap.is_in_node && !is_overrun(*info, *static_cast<ucontext_t*>(context))) stop_this_thread(fatal.text);
-    report_and_quarantine(fatal.text, "request type ", *this_trap.request_type);
+    report_and_quarantine(fatal.text, "request type ", this_trap.request_type.data());
+    ::signal(number, SIG_DFL);
+  } else if (is_of_this_thread && suspect != nullptr) {
+    report_and_quarantine(fatal.text, "request type ", suspect);
     ::signal(number, SIG_DFL);
   } else if (const auto* plugin = is_of_this_thread ? plugin_on_stack() : nullptr) {
     report_and_quarantine(fatal.text, "plug-in ", *plugin);
@@ -134,19 +140,24 @@ void watch_for_crashes_of(const std::string& plugin, const void* base) {
 }
 
 crash_trap::crash_trap(const std::string& request_type, std::atomic<const char*>& cause) {
-  thread_local const trapped_thread prepared;
-  this_trap.request_type = &request_type;
+  thread_local trapped_thread prepared;
+  auto& name = this_trap.request_type;
+  name[request_type.copy(name.data(), name.size() - 1)] = '\0';
+  running_type = name.data();
   this_trap.cause = &cause;
 }
 
-crash_trap::~crash_trap() { this_trap.cause = nullptr; }
+crash_trap::~crash_trap() {
+  this_trap.cause = nullptr;
+  running_type = nullptr;
+}
+
+void crash_trap::run(const std::function<void()>& handler) const { this_trap.stack->run(handler); }
 
 crash_trap::in_node::in_node() { this_trap.is_in_node = true; }
 
 crash_trap::in_node::~in_node() { this_trap.is_in_node = false; }
 
-std::size_t crash_trap::free_stack_bytes() {
-  return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0)) - this_trap.stack_bottom;
-}
+std::size_t crash_trap::free_stack_bytes() { return this_trap.stack->free_bytes(); }
 
 }  // namespace troupe::actors

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 namespace troupe::actors {
@@ -18,11 +19,14 @@ void watch_for_crashes_of(const std::string& plugin, const void* base);
 /// While it exists, a crash of the constructing thread stops only that thread. So does a call of exit().
 class crash_trap {
  public:
-  /// `cause` receives a description of the crash. Both arguments outlive the trap.
+  /// `cause` receives a description of the crash. It outlives the trap.
   crash_trap(const std::string& request_type, std::atomic<const char*>& cause);
   ~crash_trap();
   crash_trap(const crash_trap&) = delete;
   crash_trap& operator=(const crash_trap&) = delete;
+
+  /// Runs a handler, which must not throw, on a guarded stack.
+  void run(const std::function<void()>& handler) const;
 
   /// While it exists, the thread changes the node's own state, which a crash would leave half changed.
   struct in_node {

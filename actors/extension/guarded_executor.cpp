@@ -30,6 +30,8 @@ constexpr std::chrono::milliseconds sampling_interval{1};
 constexpr std::chrono::seconds longest_starvation{1};
 /// A shorter suspension is not a finding.
 constexpr std::chrono::seconds lasting_suspension{2};
+/// A shorter call cannot take much memory.
+constexpr std::chrono::milliseconds unwatched_time{10};
 constexpr std::size_t stack_bytes_for_access = 128 << 10;
 
 /// What the caller and the thread of one version of a type share.
@@ -47,7 +49,7 @@ struct type_state {
 
 /// One request in a handler's hands, shared with the caller that waits for it. `lock` guards what both touch; the handler
 /// holds it during each access to the tree, so that the caller's time goes on only between two of them.
-struct job {
+struct job : std::enable_shared_from_this<job> {
   extension::registered type;
   std::string request;
   std::shared_ptr<type_state> state;
@@ -57,6 +59,7 @@ struct job {
   request_context* context = nullptr;  ///< null: the gate is closed
   std::optional<handler_clock> clock;  ///< set once, when the handler begins
   bool done = false;
+  bool is_watched = false;
   outcome result;
 };
 
@@ -94,7 +97,7 @@ void handle(job& j) {
   outcome result;
   if (context) {
     const crash_trap trap(j.state->label, j.state->crash);
-    result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context);
+    trap.run([&] { result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context); });
   }
   std::lock_guard hold(j.lock);
   j.result = std::move(result);
@@ -102,6 +105,15 @@ void handle(job& j) {
   if (j.context == nullptr) j.state->publish(status::extension_state::working);
   j.state->running = false;  // before the caller may come with the next one
   j.changed.notify_one();
+}
+
+/// The caller holds the job's lock.
+void watch_memory(job& j) {
+  if (!j.clock || std::exchange(j.is_watched, true)) return;
+  watch_memory_of_handler(j.clock->thread(), j.state->label, [watched = j.shared_from_this()] {
+    const std::lock_guard hold(watched->lock);
+    return !watched->done && watched->state->crash == nullptr;
+  });
 }
 
 /// Until the handler has returned, crashed or used up its time.
@@ -114,6 +126,7 @@ void wait_for_handler(job& j, std::unique_lock<std::mutex>& hold) {
     const auto used = j.clock->sample(sampling_interval);
     hold.lock();
     if (used >= limit) return;
+    if (used >= unwatched_time) watch_memory(j);
   }
 }
 
@@ -190,12 +203,7 @@ outcome guarded_executor::run(const extension::registered& type, std::string_vie
     return failure;
   }
   w.state->publish(status::extension_state::stuck, lasting_suspension);
-  if (j->clock) {
-    watch_memory_of_handler(j->clock->thread(), w.state->label, [j] {
-      const std::lock_guard lock(j->lock);
-      return !j->done && j->state->crash == nullptr;
-    });
-  }
+  watch_memory(*j);
   hold.unlock();
   spdlog::warn(fmt::format("request type '{}' did not return within {} ms: suspended until it does", type.about.name,
                            type.about.bounds.time_ms));

@@ -118,7 +118,7 @@ void enable_quarantine(const std::string& program, const std::vector<std::string
 
 void disable_quarantine() { is_stopping = true; }
 
-bool is_quarantined(const std::string& name) {
+bool is_quarantined(std::string_view name) {
   auto lines = prepared_restart != nullptr ? prepared_restart->quarantined : std::string_view();
   for (auto end = lines.find('\n'); end != std::string_view::npos; end = lines.find('\n')) {
     if (lines.substr(0, end) == name) return true;
@@ -127,7 +127,7 @@ bool is_quarantined(const std::string& name) {
   return false;
 }
 
-void report_and_quarantine(const char* cause, const char* kind, const std::string& name) {
+void report_and_quarantine(const char* cause, const char* kind, std::string_view name) {
   write_last_words({"troupe: ", cause, ": the node has crashed in the ", kind, name,
                     ". Fix the plug-in, or remove it from `plugins`\n"});
   if (prepared_restart != nullptr && !is_stopping && !is_quarantined(name)) restart_without(name);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::actors {
@@ -18,12 +19,12 @@ void enable_quarantine(const std::string& program, const std::vector<std::string
 void disable_quarantine();
 
 /// `name` is a request type as NAME@VERSION, or the file of a plug-in, which stands for its actors.
-bool is_quarantined(const std::string& name);
+bool is_quarantined(std::string_view name);
 
 /// Logs the fault and restarts the node. Returns if that is impossible or has not helped before. A signal handler may call it.
-void report_and_quarantine(const char* cause, const char* kind, const std::string& name);
+void report_and_quarantine(const char* cause, const char* kind, std::string_view name);
 
-/// Watches a handler that is past its time limit, and quarantines its type once it has taken half of the free memory.
+/// Watches a handler that takes long, and quarantines its type once it has taken half of the free memory.
 void watch_memory_of_handler(pid_t thread, const std::string& request_type, std::function<bool()> is_running);
 
 }  // namespace troupe::actors

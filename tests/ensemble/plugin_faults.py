@@ -46,6 +46,8 @@ class PluginFaults(unittest.TestCase):
     def test_a_crashing_call_that_is_repeated_at_every_node_costs_no_node(self):
         leader = self.start(3, **{"request-types": '[{name = "walks", reads = 1000000}]'})
         crashes = ["divides", "reads", "writes", "dangles", "recurses", "exits", "aborts"]
+        if "TSAN_OPTIONS" not in os.environ:  # Under a sanitizer, a handler has no stack of its own.
+            crashes.append("smashes")
         for node in self.ensemble.nodes:
             client = self.client(node)
             for name in crashes + ["walks"]:
@@ -77,7 +79,7 @@ class PluginFaults(unittest.TestCase):
 
     @unittest.skipIf("TSAN_OPTIONS" in os.environ, "a node does not measure its memory under a sanitizer")
     def test_a_handler_that_exhausts_memory_is_suspended_until_the_next_start(self):
-        self.start(1, memory='"256MiB"')
+        self.start(1, memory='"256MiB"', **{"request-types": '[{name = "hoards", time = 1s}]'})
         self.assertRaises((OperationTimeoutError, ConnectionLoss), call(self.client(1), "hoards").get)
         self.ensemble.server_log(1).wait_for("out of memory: the node has crashed in the request type hoards@1")
         wait_for_finding(self.place, "request-type-suspended", "hoards@1 (its handler has crashed)", 1)

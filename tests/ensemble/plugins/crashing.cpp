@@ -31,6 +31,11 @@ void overrun() {
   for (volatile char* at = buffer;; ++at) *at = 1;
 }
 
+void overrun_local_buffer() {
+  char buffer[64];
+  for (char* volatile at = buffer;; at = at + 1) *static_cast<volatile char*>(at) = 1;
+}
+
 void hoard() {
   std::vector<std::string> blocks(512);
   for (auto& block : blocks) {
@@ -70,6 +75,7 @@ class crashing final : public request_type {
     if (how == "walks") recurse(&tree);
     if (how == "exits") std::exit(1);
     if (how == "overruns") overrun();
+    if (how == "smashes") overrun_local_buffer();
     if (how == "hoards") hoard();
     if (how == "hangs") ::pause();
     std::abort();
@@ -82,7 +88,8 @@ class crashing final : public request_type {
 }  // namespace
 
 extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
-  for (const auto* name : {"divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "aborts", "overruns"})
+  for (const auto* name :
+       {"divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "aborts", "smashes", "overruns"})
     registry.add(std::make_shared<crashing>(name, 1000));
   for (const auto* name : {"computes", "hangs", "hoards"}) registry.add(std::make_shared<crashing>(name, 50));
 }

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <spdlog/async.h>
 #include <spdlog/spdlog.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -253,6 +254,7 @@ int node_command(const node_options& options) {
     return std::cout.flush() ? 0 : 1;
   }
   hold_reload_signal();
+  ::prctl(PR_SET_NAME, "troupe");  // After a restart in place, the kernel calls the process "exe".
   kerberos::use_configuration(loaded.config.kerberos_config);
   wait_for_predecessor(loaded.config);
   const auto starting = with_start_addresses(loaded.config);
