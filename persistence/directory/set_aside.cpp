@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <string>
 
@@ -30,12 +32,29 @@ bool has_entry(const fs::path& directory, const fs::path& name) {
 }
 
 /// All other files stay. The operator may keep the configuration, the server log or a repository in the directory.
+constexpr std::array data_names{"log",        "state",         "identity", "members",        "history",    "restored",
+                                "new",        "not-alone",     "resync",   "client-address", "archive",    "spool",
+                                "mirror",     "mirror-source", "recopy",   "suspect",        "recovering", "damaged",
+                                "unfinished", "last-order",    "fenced"};
+
+/// True if only files of a node are there, such as after the loss of its stores. Any other directory may have a `log` too.
+bool has_only_leftovers(const fs::path& directory) {
+  bool found = false;
+  std::error_code failed;
+  for (fs::directory_iterator at(directory, failed), end; !failed && at != end; at.increment(failed)) {
+    const auto name = at->path().filename().string();
+    const auto is_in = [&](const auto& names) { return std::find(names.begin(), names.end(), name) != names.end(); };
+    constexpr std::array others{
+        "lock", "lost+found", "ballast", "last-start", "pause", "order", "kerberos-replay-cache", staged_name};
+    if (is_in(others) || name.starts_with(set_aside_prefix) || name.starts_with(temporary_prefix)) continue;
+    if (!is_in(data_names)) return false;
+    if ((name != "log" && name != "state") || !is_empty_store(at->path())) found = true;
+  }
+  return found;
+}
+
 void move_data_entries(const fs::path& from, const fs::path& to) {
-  for (const auto* name :
-       {"log",       "state",   "identity",       "members", "history",    "restored",   "new",
-        "not-alone", "resync",  "client-address", "archive", "spool",      "mirror",     "mirror-source",
-        "recopy",    "suspect", "recovering",     "damaged", "unfinished", "last-order", "fenced"})
-    move_path(from / name, to / name);
+  for (const auto* name : data_names) move_path(from / name, to / name);
 }
 
 void make_subdirectory(const fs::path& path) {
@@ -78,7 +97,7 @@ bool has_files_of_a_node(const fs::path& directory) {
 }
 
 void require_replaceable(const fs::path& directory) {
-  if (has_files_of_a_node(directory))
+  if (has_files_of_a_node(directory) || has_only_leftovers(directory))
     lock_for_reading(directory);
   else
     require_foundable(directory);
@@ -106,7 +125,7 @@ fs::path adopt_next_data(const fs::path& directory) {
 
 fs::path replace_data(const fs::path& directory, const std::function<void(const fs::path&)>& fill) {
   adopt_next_data(directory);
-  if (!has_files_of_a_node(directory)) {
+  if (!has_files_of_a_node(directory) && !has_only_leftovers(directory)) {
     fill(directory);
     return {};
   }

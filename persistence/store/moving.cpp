@@ -22,8 +22,9 @@ bool stays_in_place(const fs::path& path) {
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BASIC_STATS, &own) != 0 || !S_ISDIR(own.stx_mode)) return false;
   if (::statx(AT_FDCWD, path.parent_path().c_str(), 0, STATX_BASIC_STATS, &parent) != 0) return false;
   // A link of the service user must not lead root to the files of another user.
-  if (fs::is_symlink(path))
-    return (path.filename() == "log" || path.filename() == "state") && own.stx_uid == parent.stx_uid;
+  const bool is_own = ::geteuid() != 0 || own.stx_uid == parent.stx_uid ||
+                      (own.stx_gid == parent.stx_gid && (own.stx_mode & S_IWGRP) != 0);
+  if (fs::is_symlink(path)) return (path.filename() == "log" || path.filename() == "state") && is_own;
   return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 || own.stx_dev_major != parent.stx_dev_major ||
          own.stx_dev_minor != parent.stx_dev_minor;
 }

@@ -86,7 +86,7 @@ class ServiceMachines(zoo_servers.ZooServers):
             self.sh(node, f"SIGNAL={int(number or signal.SIGTERM)} systemctl stop troupe")
 
     def lose_disks(self, *nodes: int) -> None:
-        self.kill(*nodes)
+        self.stop(*nodes)  # The backup process of a killed node could still write.
         for node in nodes or self.nodes:
             self.sh(node, f"find {DATA} -mindepth 1 ! -path {DATA}/log ! -name lost+found -delete")
 

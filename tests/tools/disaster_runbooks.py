@@ -97,6 +97,11 @@ class Service(unittest.TestCase):
         self.assertIn("--yes", self.sh(2, commands, answer=None, succeeds=False))
         self.assertIn("Lost: ", self.sh(2, commands, answer="n", succeeds=False))
         self.assert_serves(b"bad")
+        # A clone whose file still lists the other nodes.
+        clone = (f"sed 's|^dataDir=.*|dataDir=/var/lib/clone|; /^server.2/s|127.0.0.1|127.0.0.2|g' /etc/troupe/zoo.cfg > ~/clone.cfg; "
+                 f"mkdir /var/lib/clone; echo 2 > /var/lib/clone/myid; "
+                 f"troupe restore --zoo-cfg=$HOME/clone.cfg --repository={self.machines.repository} --replace")
+        self.assertIn("Nothing was changed", self.sh(2, clone, succeeds=False))
         self.sh(2, commands)
         self.assert_serves(b"wanted")
         self.assertIn('"bad"', self.sh(3, f"troupe tree --data=$(ls -d {DATA}/before-* | tail -1)"))
@@ -105,6 +110,8 @@ class Service(unittest.TestCase):
     def test_voters_that_miss_a_restore_join_later(self):
         self.start(3)
         self.machines.stop()
+        self.machines.lose_disks(1)
+        self.sh(1, f"install -o {USER} /dev/null {DATA}/resync")
         self.assertIn("node 3 is unreachable", self.sh(1, f"sudo troupe restore {CONFIG}"))
         self.machines.start()
         self.write(b"restored", archived=False)

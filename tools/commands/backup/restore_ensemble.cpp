@@ -7,6 +7,8 @@
 #include "cluster/members/members_file.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
 #include "persistence/backup/ownership/lineage.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/store/moving.hpp"
 #include "tools/commands/backup/restore_directory.hpp"
@@ -25,6 +27,8 @@ class restore_procedure {
 
   void run(backup::restore_request request) {
     survey();
+    require_no_foreign_node();
+    request.drill = backup::is_drill(persistence::read_mark(node_.data_dir));
     request.into = {node_.data_dir};
     request.replace = true;
     request.logs = with_earlier_data(request.into);
@@ -49,6 +53,9 @@ class restore_procedure {
 
  private:
   std::string own_name() const { return backup::node_list_text({node_.id}); }
+  std::string name_of(node_id id) const {
+    return backup::node_list_text({id}) + " (" + nodes_.address_of(id).text() + ")";
+  }
   bool is_standalone() const { return !node_.peer_address; }
 
   void survey() {
@@ -69,6 +76,21 @@ class restore_procedure {
           throw std::runtime_error(
               backup::node_list_text({peer}) +
               " runs, but does not answer this command. Nothing was changed; check the firewall, or stop that node");
+  }
+
+  /// The file of a drill or a clone may still list a node of production, which would follow and so fence production.
+  void require_no_foreign_node() const {
+    const auto* own = nodes_.find(node_.id);
+    const auto ours = own != nullptr ? own->members : node_.membership();
+    const auto* here = ours.find(node_.id);
+    for (const auto& one : nodes_.states()) {
+      if (!one.serving || &one == own || (own != nullptr && std::ranges::count(own->connected, one.id) != 0)) continue;
+      const auto* there = one.members.find(node_.id);
+      if (here != nullptr && there != nullptr && here->address.text() == there->address.text()) continue;
+      throw usage_error(
+          name_of(one.id) + " serves in an ensemble that does not have " + own_name() +
+          " at this address. Nothing was changed; remove that node from this ensemble's members, or stop it");
+    }
   }
 
   void require_no_peer_ahead(const backup::lineage& source, zxid_t reached) const {
@@ -110,7 +132,7 @@ class restore_procedure {
       return last == 0 ? " has no data\n" : " has a history up to " + to_hex(last) + "\n";
     };
     for (const auto& one : nodes_.states())
-      std::cout << backup::node_list_text({one.id}) << (one.serving ? " serves, and" : "") << extent(one.data.last);
+      std::cout << name_of(one.id) << (one.serving ? " serves, and" : "") << extent(one.data.last);
     for (const auto& [id, why] : nodes_.absent())
       std::cout << backup::node_list_text({id}) << " is unreachable: " << why << "\n";
     if (nodes_.find(node_.id) != nullptr) return;
@@ -137,8 +159,10 @@ class restore_procedure {
               << (newest > point.zxid ? "the later transactions, at least up to " + to_hex(newest) : "any later write");
     if (!of_other_history.empty())
       std::cout << "; the different history of " << backup::node_list_text(of_other_history);
+    if (nodes_.find(node_.id) == nullptr && !plan.replaced.empty())
+      std::cout << "; anything else that only the present data of " << own_name() << " has";
     std::cout << "; all sessions and ephemeral znodes.\nThe present files move to DATA-DIR/before-TIME.\n";
-    if (point.left_out_until == 0 && point.continued_from.empty() && newest > point.zxid)
+    if (of_other_history.empty() && point.left_out_until == 0 && point.continued_from.empty() && newest > point.zxid)
       std::cout << "To keep what only the nodes have, name a later moment, such as --to-zxid=" << to_hex(newest)
                 << ".\n";
     if (nodes_.absent().size() > nodes_.absent().count(node_.id))
