@@ -111,8 +111,8 @@ void check_ensemble(const options& o, wire::Hello::Reader h, hello_result& out) 
     out.error = fmt::format("belongs to ensemble '{}', but this node belongs to '{}'", harmless(theirs), ours);
     if (out.another_mark)
       out.error = fmt::format(
-          "ensemble id mismatch: node {} {}. After a restore or a recovery, each node needs the data of that "
-          "same restore or recovery, or an empty data directory{}",
+          "ensemble id mismatch: node {} {}. After a restore or a recovery, create the file `resync` in each "
+          "outdated data directory, and restart its node{}",
           h.getFrom(), out.error, kinship_text(o.history, out.history));
   } else if (o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
     out.another_ensemble = true;
