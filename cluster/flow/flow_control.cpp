@@ -95,7 +95,7 @@ void flow_control::set_delayed(connection& conn, bool for_memory, bool is_delaye
 /// Whether the connection would be at one of its limits with `factor` times its load.
 bool flow_control::exceeds_own_limits(const connection& conn, std::size_t factor) const {
   const bool is_delayed = conn.is_delayed();
-  return conn.unanswered() * factor >= (is_delayed ? limits_.max_delayed : limits_.max_outstanding) ||
+  return conn.unanswered() * factor >= (conn.throttled ? limits_.max_delayed : limits_.max_outstanding) ||
          conn.outstanding_bytes * factor >= (is_delayed ? limits_.max_delayed_bytes : own_outstanding_limit_) ||
          conn.unsent() * factor >= pause_output_ ||
          (cost_of(conn.outstanding, conn.outstanding_bytes) * factor >= pool_.sizes.reserve_bytes &&
@@ -227,7 +227,8 @@ void flow_control::look_after(connection& conn, std::int64_t now_ms) {
   if (takes_output && conn.paused) transport_.report_alive(conn);
   if (takes_output || conn.unsent() == 0) conn.output_moved_ms = now_ms;
   const auto stalled_before_ms = now_ms - pool_.sizes.stall_ms;
-  if (pool_.is_short() && conn.output_moved_ms < stalled_before_ms)
+  const bool holds_output = conn.unsent() > pool_.sizes.reserve_bytes || conn.has_shared_reply;
+  if (holds_output && pool_.is_short() && conn.output_moved_ms < stalled_before_ms)
     return transport_.close_stalled(conn, stall::output);
   if (!waiting_frames_.empty() && conn.input_moved_ms < stalled_before_ms) {
     if (conn.reserved_bytes != 0 && !conn.paused) return transport_.close_stalled(conn, stall::input);

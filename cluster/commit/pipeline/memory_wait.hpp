@@ -11,7 +11,7 @@ namespace troupe::commit {
 
 class memory_wait {
  public:
-  memory_wait(connection_table& connections, const read_service& reads, flow::reply_ledger& ledger)
+  memory_wait(connection_table& connections, read_service& reads, flow::reply_ledger& ledger)
       : connections_(connections), reads_(reads), ledger_(ledger) {}
 
   /// True if the frame must be deferred.
@@ -26,8 +26,9 @@ class memory_wait {
     // A read behind a write cannot wait any more, so it reserves its reply. Without a size, it waits here for the write.
     if (is_open_ended && !client.queue.empty()) return true;
     if (has_room || (!is_open_ended && !has_measurable_reply(op))) return false;
-    client.awaited_bytes.reset();
-    if (!is_open_ended) client.awaited_bytes = reads_.estimate_reply_bytes(client, op, body);
+    if (!client.queue.empty()) return true;  // The size is exact only after the write.
+    client.awaited_bytes =
+        is_open_ended ? reads_.measure_small_reply(client, op, body) : reads_.estimate_reply_bytes(client, op, body);
     if (ledger_.fits_reserve(client.replies, client.awaited_bytes)) return false;
     set_waiting(client, true, fx);
     join_line(client);
@@ -63,7 +64,7 @@ class memory_wait {
   }
 
   connection_table& connections_;
-  const read_service& reads_;
+  read_service& reads_;
   flow::reply_ledger& ledger_;
   std::deque<conn_id> line_;
 };

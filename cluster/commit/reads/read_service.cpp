@@ -39,6 +39,22 @@ bool read_service::has_open_ended_reply(const connection& client, zk::op op, std
   return is_call(client, op, body) && is_read_only(decode_call(op, body));
 }
 
+std::optional<std::size_t> read_service::measure_small_reply(const connection& client, zk::op op,
+                                                             std::string_view body) {
+  if (about(op).by != service::read || is_call(client, op, body)) return std::nullopt;
+  std::vector<std::string> refusals;
+  reader_of_znodes reader{client.id, *client.creds, client.session, replica_.configured_members()};
+  reader.list_limit_bytes = flow::pool_sizes{}.reserve_bytes;
+  reader.multi_read_limit_bytes = reader.list_limit_bytes;
+  reader.warnings = &refusals;
+  reader.is_clickhouse = client.is_clickhouse;
+  if (settings_.clickhouse_keeper) reader.keeper = &keeper_.at_level(replica_.db().level());
+  stream_batch trial;
+  answer_read(replica_.db(), reader, 0, op, body, trial);
+  if (!refusals.empty() || error_in_reply(trial.bytes) == zk::err::quota_exceeded) return std::nullopt;
+  return trial.bytes.size();
+}
+
 std::size_t read_service::estimate_reply_bytes(const connection& client, zk::op op, std::string_view body) const {
   constexpr std::size_t header_and_stat_bytes = 88;
   const bool lists = op == zk::op::get_children || op == zk::op::get_children2;

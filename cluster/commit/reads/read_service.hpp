@@ -49,6 +49,8 @@ class read_service {
   std::uint64_t estimate_work(zk::op, std::string_view body) const;
   /// Whether the request is a read of which only the answer can tell the size.
   bool has_open_ended_reply(const connection&, zk::op, std::string_view body) const;
+  /// Answers such a read on trial. Nothing if the reply is large, or for a call or subscription, which must not run twice.
+  std::optional<std::size_t> measure_small_reply(const connection&, zk::op, std::string_view body);
   std::size_t estimate_reply_bytes(const connection&, zk::op, std::string_view body) const;
   /// A read behind a write is answered when that write is applied, whatever the pool and the rates allow by then. So both are
   /// charged for the expected reply in advance.

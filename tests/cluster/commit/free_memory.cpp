@@ -33,6 +33,13 @@ TEST_CASE(
   second.send(op::set_data, set_body("/large", ""));
   e.commit();
   CHECK(small.call(op::get_data, path_watch("/")).error() == err::ok);
+  CHECK(small.call(op::get_ephemerals, body().str("/")).error() == err::ok);
+  small.send(op::create, create_body("/medium", std::string(20'000, 'x')));
+  small.send(op::get_data, path_watch("/"));
+  e.commit();
+  e.step(ensemble::leader, 1'000'000, [&](auto& node, auto& fx) { node.resume(e.now_ms, fx); });
+  CHECK(small.take().has_value());
+  CHECK(small.take().has_value());
   REQUIRE_FALSE(second.take());
 
   request_batch batch;
