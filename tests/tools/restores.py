@@ -261,27 +261,25 @@ class Undelete(OneNode):
         self.output_of(*self.undelete, "/jobs", "--overwrite")
         self.assertEqual(self.client.get(job)[0], b"old")
 
-    def redeploy(self):
+    def test_the_operator_chooses_between_deleted_children_and_an_earlier_deployment(self):
         for value in b"old", b"new":
             self.client.delete("/app", recursive=True)
             for name in "ab":
                 self.client.create(f"/app/{name}", value, makepath=True)
-
-    def test_a_recursive_delete_that_leaves_its_top_is_undone_and_not_an_earlier_deployment(self):
-        self.redeploy()
-        for name in "ab":
-            self.client.delete(f"/app/{name}")
-        self.client.delete(self.client.create("/app/lock", ephemeral=True))
-        self.assertIn("/app was emptied", self.output_of(*self.undelete, "/app"))
-        self.assertEqual([self.client.get(f"/app/{name}")[0] for name in "ab"], [b"new", b"new"])
-
-    def test_the_operator_chooses_between_a_partial_delete_and_an_earlier_deployment(self):
-        self.redeploy()
         self.client.delete("/app/a")
         at = f"--at={self.client.exists('/app').pzxid:#x}"
-        self.assert_fails((*self.undelete, "/app", "--overwrite"), f"{at} undoes the deletion of 1 of", "of /app itself")
+        self.client.delete("/app/b")
+        self.client.delete(self.client.create("/app/probe"))
+        self.assert_fails((*self.undelete, "/app"), f"{at} undoes the deletion of 2 of", "of /app itself")
         self.output_of(*self.undelete, "/app", at)
-        self.assertEqual(self.client.get("/app/a")[0], b"new")
+        self.assertEqual([self.client.get(f"/app/{name}")[0] for name in "ab"], [b"new", b"new"])
+
+    def test_locks_and_raised_counters_do_not_stop_a_second_run(self):
+        self.make_queue()
+        self.client.delete("/queue", recursive=True)
+        self.output_of(*self.undelete, "/queue")
+        self.client.delete(self.client.create("/queue/lock", ephemeral=True))
+        self.assertIn("0 created", self.output_of(*self.undelete, "/queue"))
 
     def test_a_bad_write_is_reverted_by_its_zxid_or_its_time(self):
         def write_badly():

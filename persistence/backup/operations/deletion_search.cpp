@@ -5,6 +5,7 @@
 #include "schema/expiring.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
+#include "schema/sequence_counter.hpp"
 
 namespace troupe::backup {
 
@@ -21,6 +22,8 @@ void deletion_search::add(const log_record& record) {
     const auto path = wire::view(change.getPath());
     const bool in_subtree = path.starts_with(path_) && (path.size() == path_.size() || path[path_.size()] == '/');
     if (!in_subtree || change.isCheck()) continue;
+    // An earlier undelete has raised a sequence counter with this znode.
+    if (path != path_ && path.substr(path.rfind('/') + 1).starts_with(sequence_child_prefix)) continue;
     if (change.isCreate() && change.getCreate().getEphemeralOwner() != 0)
       owners_[std::string(path)] = change.getCreate().getEphemeralOwner();
     else if (change.isCreate())
@@ -51,23 +54,29 @@ void deletion_search::add_delete(deleted_znode znode, session_id session, std::i
   own.last_ms = time_ms;
   shared_.last_ms = time_ms;
   const bool is_routine = ends_session || (!owner.empty() && (by_server || !expires(owner.mapped())));
-  if (!is_top && is_routine) return;
-  ++counted_;
-  next_.znodes = counted_ - own.counted_before;
-  next_.leaves_top = !is_top;
+  if (!is_top) {
+    if (is_routine) return;
+    ++counted_;
+    last_below_ = {own.first, time_ms, counted_ - own.counted_before};
+    if (last_below_.znodes >= largest_below_.znodes) largest_below_ = last_below_;
+    return;
+  }
+  largest_below_ = {};
+  last_below_ = {};
   next_.first = own.first;
   next_.first_ms = own.first_ms;
   next_.last = zxid;
   next_.last_ms = time_ms;
   next_.session = session;
-  if (!is_top) return;
   found_ = std::exchange(next_, {});
   series_.clear();
   shared_ = {};
 }
 
-std::optional<deletion> deletion_search::found_below() const {
-  return next_.leaves_top ? std::optional(next_) : std::nullopt;
+std::vector<partial_deletion> deletion_search::found_below() const {
+  if (last_below_.first == 0) return {};
+  if (last_below_.first == largest_below_.first) return {last_below_};
+  return {largest_below_, last_below_};
 }
 
 bool deletion_search::is_conclusive() const {

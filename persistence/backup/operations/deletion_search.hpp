@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cluster/log_record.hpp"
 
@@ -29,8 +30,13 @@ struct deletion {
   /// The last deletes in the subtree, oldest first, including those before `first`.
   std::deque<deleted_znode> deletes;
   std::size_t unlisted_deletes = 0;  ///< older than those
-  bool leaves_top = false;           ///< only znodes below the path were deleted
-  std::size_t znodes = 0;  ///< how many were deleted, without ephemeral and expired ones as far as the log shows
+};
+
+/// A series of deletes that has left the znode itself.
+struct partial_deletion {
+  zxid_t first = 0;
+  std::int64_t last_ms = 0;
+  std::size_t znodes = 0;  ///< without ephemeral and expired ones, as far as the log shows
 };
 
 class deletion_search {
@@ -43,8 +49,8 @@ class deletion_search {
   /// In zxid order.
   void add(const log_record&);
   const std::optional<deletion>& found() const { return found_; }
-  /// The last series of deletes below the znode, if it is later than found(). Ephemeral and expired znodes make no such series.
-  std::optional<deletion> found_below() const;
+  /// The largest and the last such series after found().
+  std::vector<partial_deletion> found_below() const;
   /// False if nothing was found, or if the series may have begun before the first record.
   bool is_conclusive() const;
 
@@ -64,6 +70,8 @@ class deletion_search {
   series shared_;                             ///< of all sessions together
   std::map<std::string, session_id> owners_;  ///< of the ephemeral and expiring znodes in the subtree
   std::size_t counted_ = 0;
+  partial_deletion largest_below_;
+  partial_deletion last_below_;
   deletion next_;
   std::optional<deletion> found_;
 };

@@ -4,7 +4,6 @@
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
-#include "cluster/tree/walk.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
@@ -38,26 +37,8 @@ void require_no_hidden_deletion(environment& env, const undelete_request& reques
   }
 }
 
-bool has_sequence_number(std::string_view path) {
-  constexpr std::size_t digits = 10;
-  return path.size() - path.find_last_not_of("0123456789") > digits;
-}
-
-/// Tells a recursive delete that has left its top from ordinary work, which deletes only some znodes or drains a queue.
-bool empties_subtree(const deletion& below, const tree::database& before, const std::string& top) {
-  std::size_t persistent = 0;
-  bool is_queue = true;
-  tree::walk(before, top, [&](const std::string& path, const tree::znode& node) {
-    if (path == top || tree::database::owner_of(node) != 0) return;
-    ++persistent;
-    is_queue = is_queue && has_sequence_number(path);
-  });
-  return !is_queue && below.znodes >= persistent;
-}
-
-std::string undo_hint(const deletion& one, const std::string& path) {
-  const auto what = one.leaves_top ? std::to_string(one.znodes) + " of the znodes below " + path : path + " itself";
-  return "--at=" + to_hex(one.first) + " undoes the deletion of " + what + " at " + utc_text(one.last_ms);
+std::string undo_hint(zxid_t first, const std::string& what, std::int64_t time_ms) {
+  return "\n--at=" + to_hex(first) + " undoes the deletion of " + what + " at " + utc_text(time_ms);
 }
 
 }  // namespace
@@ -131,30 +112,28 @@ deletion_search undelete_history::search_deletions(const progress& told) const {
 undelete_plan undelete_history::undo_last_deletion(const progress& told) const {
   const auto& path = request_.path;
   const auto search = search_deletions(told);
-  const auto& of_top = search.found();
-  const auto below = search.found_below();
-  const auto& last = below ? below : of_top;
-  require_no_gap_since(last.value_or(deletion{}));
-  require_no_hidden_deletion(env_, request_, all_, last ? last->last : 0);
-  if (last) {
-    auto when = request_.when;
-    when.zxid = last->first - 1;
-    auto planned = state_at(when, told);
-    planned.undone = last;
-    if (!below) return planned;
-    if (empties_subtree(*below, planned.earlier->tree(), path)) {
-      if (of_top) env_.warn("an earlier deletion is not undone; " + undo_hint(*of_top, path));
-      return planned;
-    }
-  }
-  if (of_top)
+  const auto& found = search.found();
+  require_no_gap_since(found.value_or(deletion{}));
+  require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
+  std::string choices;
+  for (const auto& below : search.found_below())
+    choices += undo_hint(below.first, std::to_string(below.znodes) + " of the znodes below " + path, below.last_ms);
+  // Only the operator knows which deletion was the accident, and which a redeployment or ordinary work.
+  if (found && !choices.empty())
     throw std::runtime_error(path +
-                             " was created again, and has lost znodes since; nothing was changed. Choose a moment:\n" +
-                             undo_hint(*below, path) + "\n" + undo_hint(*of_top, path));
+                             " was created again, and has lost znodes since; nothing was changed. Choose a moment:" +
+                             undo_hint(found->first, path + " itself", found->last_ms) + choices);
+  if (found) {
+    auto when = request_.when;
+    when.zxid = found->first - 1;
+    auto planned = state_at(when, told);
+    planned.undone = found;
+    return planned;
+  }
   const auto begins_ms = std::ranges::min_element(all_.bases, {}, &manifest::checkpoint)->checkpoint_ms;
   throw std::runtime_error(path + " was not deleted since " + utc_text(begins_ms) +
                            ", where the repository begins; name the deleted znode itself, or a moment with --at" +
-                           other_series_hint(all_, {}) + (below ? "\n" + undo_hint(*below, path) : ""));
+                           other_series_hint(all_, {}) + choices);
 }
 
 undelete_plan undelete_history::state_at(const moment& when, const progress& told) const {

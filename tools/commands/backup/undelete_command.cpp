@@ -92,8 +92,8 @@ subtrees::earlier_subtree find_earlier_subtree(const undelete_options& o) {
   });
   const auto plan = with_progress("reading the backup", [&](const auto& told) { return history.plan(told); });
   if (const auto& found = plan.undone)
-    std::cout << o.path << (found->leaves_top ? " was emptied" : " was deleted") << " by session "
-              << to_hex(found->session) << " at " << moment_text(found->last, found->last_ms)
+    std::cout << o.path << " was deleted by session " << to_hex(found->session) << " at "
+              << moment_text(found->last, found->last_ms)
               << (found->first == found->last ? "" : ", beginning with " + moment_text(found->first, found->first_ms))
               << "\n";
   std::cout << o.path << " as of " << moment_text(*plan.earlier, plan.base) << ":\n";
