@@ -97,6 +97,11 @@ class Service(unittest.TestCase):
         self.assertIn("--yes", self.sh(2, commands, answer=None, succeeds=False))
         self.assertIn("Lost: ", self.sh(2, commands, answer="n", succeeds=False))
         self.assert_serves(b"bad")
+        # A clone whose file still lists the other nodes.
+        clone = (f"sed 's|^dataDir=.*|dataDir=/var/lib/clone|; /^server.2/s|127.0.0.1|127.0.0.2|g' /etc/troupe/zoo.cfg > ~/clone.cfg; "
+                 f"mkdir /var/lib/clone; echo 2 > /var/lib/clone/myid; "
+                 f"troupe restore --zoo-cfg=$HOME/clone.cfg --repository={self.machines.repository} --replace")
+        self.assertIn("Nothing was changed", self.sh(2, clone, succeeds=False))
         self.sh(2, commands)
         self.assert_serves(b"wanted")
         self.assertIn('"bad"', self.sh(3, f"troupe tree --data=$(ls -d {DATA}/before-* | tail -1)"))
@@ -104,13 +109,14 @@ class Service(unittest.TestCase):
 
     def test_voters_that_miss_a_restore_join_later(self):
         self.start(3)
-        self.machines.lose_disks(2)
-        self.machines.kill(3)
-        self.remedy("no-quorum", "systemctl start")
+        self.machines.stop()
+        self.machines.lose_disks(1)
+        self.sh(1, f"install -o {USER} /dev/null {DATA}/resync")
         self.assertIn("node 3 is unreachable", self.sh(1, f"sudo troupe restore {CONFIG}"))
-        self.write(b"restored", archived=False)
         self.machines.start()
-        self.sh(3, self.remedy("node-fenced", "resync", node=3))
+        self.write(b"restored", archived=False)
+        for node in 2, 3:
+            self.sh(node, self.remedy("node-fenced", "resync", node))
         self.assert_serves(b"restored")
         self.machines.wait_for(lambda: sorted(map(self.machines.mode, self.machines.nodes), key=str) == ["follower", "follower", "leader"], "all vote")
 
@@ -120,6 +126,8 @@ class Service(unittest.TestCase):
         first, second, _ = (self.write(value, archived=False) for value in (b"first", b"second", b"bad"))
         self.sh(1, f"troupe restore {CONFIG} --replace --to-time={first.mtime}")
         self.assert_serves(b"first")
+        os.chmod(self.machines.repository, 0o2770)
+        self.write(b"on the new timeline")
         self.machines.stop()
         self.assertIn("/before-", self.sh(1, f"troupe restore {CONFIG} --into={DATA} --replace --to-zxid={second.mzxid:#x}"))
         self.machines.start()

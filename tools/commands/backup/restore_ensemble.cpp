@@ -7,6 +7,8 @@
 #include "cluster/members/members_file.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
 #include "persistence/backup/ownership/lineage.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
+#include "persistence/directory/ensemble_mark.hpp"
 #include "persistence/directory/origin.hpp"
 #include "persistence/store/moving.hpp"
 #include "tools/commands/backup/restore_directory.hpp"
@@ -25,6 +27,8 @@ class restore_procedure {
 
   void run(backup::restore_request request) {
     survey();
+    require_no_foreign_node();
+    request.drill = backup::is_drill(persistence::read_mark(node_.data_dir));
     request.into = {node_.data_dir};
     request.replace = true;
     request.logs = with_earlier_data(request.into);
@@ -49,6 +53,9 @@ class restore_procedure {
 
  private:
   std::string own_name() const { return backup::node_list_text({node_.id}); }
+  std::string name_of(node_id id) const {
+    return backup::node_list_text({id}) + " (" + nodes_.address_of(id).text() + ")";
+  }
   bool is_standalone() const { return !node_.peer_address; }
 
   void survey() {
@@ -71,6 +78,21 @@ class restore_procedure {
               " runs, but does not answer this command. Nothing was changed; check the firewall, or stop that node");
   }
 
+  /// The file of a drill or a clone may still list a node of production, which would follow and so fence production.
+  void require_no_foreign_node() const {
+    const auto* own = nodes_.find(node_.id);
+    const auto ours = own != nullptr ? own->members : node_.membership();
+    const auto* here = ours.find(node_.id);
+    for (const auto& one : nodes_.states()) {
+      if (!one.serving || &one == own || (own != nullptr && std::ranges::count(own->connected, one.id) != 0)) continue;
+      const auto* there = one.members.find(node_.id);
+      if (here != nullptr && there != nullptr && here->address.text() == there->address.text()) continue;
+      throw usage_error(
+          name_of(one.id) + " serves in an ensemble that does not have " + own_name() +
+          " at this address. Nothing was changed; remove that node from this ensemble's members, or stop it");
+    }
+  }
+
   void require_no_peer_ahead(const backup::lineage& source, zxid_t reached) const {
     for (const auto& one : nodes_.states())
       if (one.data.last > reached && backup::same_timeline(source, {one.data.history, one.data.mark}))
@@ -80,7 +102,8 @@ class restore_procedure {
                                   " that may be from before that moment; run this command on its machine");
   }
 
-  /// The first epoch needs every voter, so those that are down begin as observers, as in a recovery.
+  /// The first epoch needs every voter, so those that are down begin as observers, as in a recovery. Without that epoch nothing would
+  /// fence their old data.
   void choose_members() {
     const auto* own = nodes_.find(node_.id);
     const auto before = own != nullptr ? own->members : node_.membership();
@@ -88,12 +111,14 @@ class restore_procedure {
       throw usage_error(own_name() +
                         " is not a voter. Nothing was changed; run this command on the machine of a voter, or run "
                         "`troupe recover` first");
-    if (own == nullptr) return;
-    const auto is_missing = [&](const zab::member& one) { return !one.observer && nodes_.find(one.id) == nullptr; };
+    if (is_standalone()) return;
+    const auto is_missing = [&](const zab::member& one) {
+      return !one.observer && one.id != node_.id && nodes_.find(one.id) == nullptr;
+    };
     const bool lacks_voters = std::ranges::any_of(before.members, is_missing);
     founding_.members.version = before.version;
-    founding_.wanted_voters =
-        std::max(own->wanted_voters, static_cast<std::uint8_t>(lacks_voters ? before.voters() : 0));
+    if (lacks_voters) founding_.wanted_voters = static_cast<std::uint8_t>(before.voters());
+    if (own != nullptr) founding_.wanted_voters = std::max(founding_.wanted_voters, own->wanted_voters);
     for (auto one : before.members) {
       if (nodes_.find(one.id) == nullptr && !nodes_.absent().contains(one.id)) continue;
       if (!members::names_host(one.address)) one.address = nodes_.address_of(one.id);
@@ -107,7 +132,7 @@ class restore_procedure {
       return last == 0 ? " has no data\n" : " has a history up to " + to_hex(last) + "\n";
     };
     for (const auto& one : nodes_.states())
-      std::cout << backup::node_list_text({one.id}) << (one.serving ? " serves, and" : "") << extent(one.data.last);
+      std::cout << name_of(one.id) << (one.serving ? " serves, and" : "") << extent(one.data.last);
     for (const auto& [id, why] : nodes_.absent())
       std::cout << backup::node_list_text({id}) << " is unreachable: " << why << "\n";
     if (nodes_.find(node_.id) != nullptr) return;
@@ -134,11 +159,16 @@ class restore_procedure {
               << (newest > point.zxid ? "the later transactions, at least up to " + to_hex(newest) : "any later write");
     if (!of_other_history.empty())
       std::cout << "; the different history of " << backup::node_list_text(of_other_history);
+    if (nodes_.find(node_.id) == nullptr && !plan.replaced.empty())
+      std::cout << "; anything else that only the present data of " << own_name() << " has";
     std::cout << "; all sessions and ephemeral znodes.\nThe present files move to DATA-DIR/before-TIME.\n";
+    if (of_other_history.empty() && point.left_out_until == 0 && point.continued_from.empty() && newest > point.zxid)
+      std::cout << "To keep what only the nodes have, name a later moment, such as --to-zxid=" << to_hex(newest)
+                << ".\n";
     if (nodes_.absent().size() > nodes_.absent().count(node_.id))
       std::cout
           << "Make sure that the unreachable nodes are down: behind a network partition they may go on serving.\n"
-             "They join when they start without data. If they have data, `troupe status` there prints the step.\n";
+             "They join when they start without data, or after `touch DATA-DIR/resync`. Otherwise they are fenced.\n";
   }
 
   void require_consent() const {
@@ -178,7 +208,7 @@ class restore_procedure {
     const auto result =
         with_progress("restoring", [&](const auto& told) { return operation.execute(told, on_written); });
     if (is_new) give_to_service_user(node_.data_dir, place_);
-    if (runs_ && !is_standalone()) record_members(make_zxid(backup::epoch_in_mark(result.mark).value(), 1));
+    if (!is_standalone()) record_members(make_zxid(backup::epoch_in_mark(result.mark).value(), 1));
     nodes_.make_follow(node_.id, {result.history, result.mark}, founding_.members, true, founding_.wanted_voters);
     return result.mark;
   }
@@ -213,7 +243,8 @@ class restore_procedure {
 
   void finish(const std::string& mark) {
     if (!runs_) {
-      std::cout << "Restored. Start " << own_name() << (is_standalone() ? ".\n" : ", and then all other voters.\n");
+      std::cout << "Restored. Start " << own_name()
+                << (is_standalone() ? ".\n" : " first, and then the other nodes.\n");
       return;
     }
     if (is_standalone())
