@@ -217,6 +217,7 @@ class ensemble::virtual_environment final : public environment {
     watch().watching(node_, [&] { directory_.note_members(now); });
   }
   zab::history_identity inherited_history() const override { return directory_.inherited_history(); }
+  std::uint8_t wanted_voters() const override { return directory_.wanted_voters(); }
   void note_epoch(zab::instance_id instance) const override {
     const bool copied = persistence::is_copy(small_storage(node_.id).directory, node_.on_disk.medium());
     watch().watching(node_, [&] { directory_.note_epoch(instance); });

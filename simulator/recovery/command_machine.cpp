@@ -52,6 +52,12 @@ command_machine::path command_machine::directory_for(node_id id) {
   return directory;
 }
 
+disk& command_machine::stage(node_id id) {
+  is_staged_ = true;
+  created_[id] = new_disk();
+  return *created_[id];
+}
+
 void command_machine::record_repository(const path& data, std::uint64_t id, std::uint32_t location) {
   auto& record = records[data];
   record = {};
@@ -82,7 +88,7 @@ std::unique_ptr<persistence::survivors> command_machine::open_survivors(const st
 
 command_machine::path command_machine::create(const backup::new_directory& to, const backup::checkpoint_writer& fill) {
   const auto settings = small_storage(owners_.at(to.path));
-  auto device = new_disk();
+  auto device = is_staged_ ? std::move(created_.at(settings.self)) : new_disk();
   persistence::write_founded_files(settings, device->medium(), to.epoch, fill, to.among_others, to.accepted_epoch);
   persistence::write_identity(to.path, settings.ensemble, settings.self, device->medium());
   created_[settings.self] = std::move(device);

@@ -21,6 +21,8 @@ class command_machine final : public backup::environment {
   disk& mount_copy(const path&, const std::shared_ptr<const disk::image>&);
   /// A directory that a command may fill for this node.
   path directory_for(node_id);
+  /// The disk of that directory, for a command that adds files of its own.
+  disk& stage(node_id);
   /// The directories that commands have filled.
   const std::map<node_id, std::unique_ptr<disk>>& created() const { return created_; }
 
@@ -60,6 +62,7 @@ class command_machine final : public backup::environment {
   std::map<path, mounted> mounted_;
   std::map<path, node_id> owners_;
   std::map<node_id, std::unique_ptr<disk>> created_;
+  bool is_staged_ = false;
 };
 
 }  // namespace troupe::sim

@@ -180,6 +180,8 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "command: check",
                                 "command: restore",
                                 "command: recover",
+                                "command: recover online",
+                                "two operators recover at once",
                                 "command killed",
                                 "undelete writes",
                                 "check finds corrupt members",

@@ -1,0 +1,214 @@
+#include "simulator/recovery/online_recovery_check.hpp"
+
+#include <algorithm>
+#include <list>
+
+#include "persistence/backup/operations/online_recovery.hpp"
+#include "simulator/recovery/oracle.hpp"
+#include "simulator/suspendable.hpp"
+
+namespace troupe::sim {
+
+/// One run of `troupe recover`. The world goes on between any two of its calls, and its destructor kills it.
+class online_recovery_check::command final : backup::node_channel {
+ public:
+  explicit command(online_recovery_check& check)
+      : check_(check),
+        self_(check.any_survivor()),
+        machine_(check.world_, check.chance_()),
+        process_([this] { run(); }) {
+    if (check.uses_repository_) machine_.store = check.backups_->repository().inspect();
+    machine_.pass_time = [this](std::int64_t ms) { sleep(ms); };
+    due_ms_ = check.world_.now_ms() + check.chance_.one_of({0, 0, 300});
+  }
+
+  /// True when it has ended.
+  bool advance() { return check_.world_.now_ms() >= due_ms_ && process_.resume(); }
+  bool acts() const { return acts_; }
+  const std::string& error() const { return error_; }
+
+ private:
+  void sleep(std::int64_t ms) {
+    due_ms_ = check_.world_.now_ms() + ms;
+    process_.suspend();
+  }
+
+  std::vector<answer> exchange(const std::vector<call>& calls) override {
+    std::vector<answer> answers;
+    answers.reserve(calls.size());
+    for (const auto& one : calls) {
+      if (check_.chance_.one_in(3)) sleep(0);
+      answers.push_back(check_.orders_.ask(one.order));
+    }
+    return answers;
+  }
+
+  void carry_out_here(backup::environment&, const orders::order& given) override { check_.orders_.pause_for(given); }
+
+  void run() try {
+    backup::online_recovery operation(machine_, *this,
+                                      {.self = self_, .data = {}, .members = check_.before_, .timeout_ms = 20'000});
+    operation.survey();
+    const auto plan = operation.plan();
+    for (const auto& survivor : check_.survivors_)
+      if (!plan.members.votes(survivor.first))
+        throw std::runtime_error("the operator declines a plan without a survivor");
+    sleep(check_.chance_.one_of({0, 0, 0, 1'500}));
+    acts_ = true;
+    operation.execute(plan);
+    const auto& committed = check_.nodes_.watch().committed();
+    if (epoch_of(committed.back().zxid) <= plan.first_epoch)
+      check_.world_.breach("loss_as_announced", "recover returns before the new ensemble has committed a write");
+    check_.world_.count("command: recover online");
+  } catch (const std::runtime_error& e) {
+    error_ = e.what();
+    machine_.warn(error_);
+  }
+
+  online_recovery_check& check_;
+  node_id self_;
+  command_machine machine_;
+  std::int64_t due_ms_ = 0;
+  bool acts_ = false;
+  std::string error_;
+  suspendable process_;
+};
+
+node_id online_recovery_check::any_survivor() {
+  return std::next(survivors_.begin(), static_cast<std::ptrdiff_t>(chance_.draw(survivors_.size())))->first;
+}
+
+void online_recovery_check::run() {
+  if (!wait_until_healthy()) return;
+  before_ = nodes_.membership();
+  for (const auto id : nodes_.ids()) {
+    if (before_.find(id) == nullptr) {
+      stop(id);
+      continue;
+    }
+    survivors_[id] = 0;
+    nodes_.at(id).file.members = before_.members;
+    nodes_.at(id).file.members_from_file = false;
+  }
+  const auto is_refusal = [](const std::string& error) { return error.starts_with("a quorum serves"); };
+  if (!is_refusal(run_commands(1, false))) world_.breach("ensembles_apart", "recover ignores a serving quorum");
+  if (backups_ != nullptr) backups_->expect_failures();
+  lose_quorum();
+  run_commands(chance_.between(1, 2), true);
+  // An earlier command may have done enough, and the state may change once while the operator reads the plan.
+  auto error = run_commands(1, false);
+  for (int left = 2; left > 0 && !error.empty() && !is_refusal(error); --left) error = run_commands(1, false);
+  const oracle judge(world_, nodes_);
+  if (!error.empty() && !is_refusal(error)) return judge.on_failure("recover", error, true);
+  add_spares();
+  for (const auto& survivor : survivors_) judge.require_recovered(nodes_.watch().last_committed(), survivor.second);
+  judge.require_recovered(nodes_.watch().last_committed(), archived_);
+  if (uses_repository_) judge_timelines();
+}
+
+/// The survivors may be down for the last writes, which then only the repository has.
+void online_recovery_check::lose_quorum() {
+  auto left = running_members();
+  chance_.shuffle(left);
+  std::vector<node_id> lost;
+  while (before_.quorum(left) || (left.size() > 1 && chance_.one_in(5))) {
+    lost.push_back(left.back());
+    survivors_.erase(left.back());
+    left.pop_back();
+  }
+  const bool lag = chance_.one_in(2);
+  for (const auto id : left) {
+    if (lag) stop(id);
+    pass(chance_.between(0, 500));
+    ask_for_write();
+  }
+  pass(chance_.one_of({0, 2, 2'000}));
+  for (const auto id : lost) stop(id);
+  for (auto& [id, acknowledged] : survivors_) {
+    const auto last = nodes_.at(id).on_disk.durable().state().last;
+    for (const auto& record : nodes_.history_up_to(last))
+      if (nodes_.watch().is_committed(record.zxid)) acknowledged = record.zxid;
+    start(id);
+  }
+  if (backups_ == nullptr) return;
+  uses_repository_ = backups_->repository().is_intact();
+  if (uses_repository_)
+    archived_ = backups_->repository().inspect().list_readable().last_listed();
+  else
+    backups_->stop();
+}
+
+std::string online_recovery_check::run_commands(int count, bool with_faults) {
+  std::list<command> running;
+  for (int made = 0; made < count; ++made) running.emplace_back(*this);
+  if (count > 1) world_.count("two operators recover at once");
+  std::string error;
+  for (int faults_left = with_faults ? chance_.between(0, 2) : 0; !running.empty();) {
+    pass(10);
+    orders_.advance();
+    require_one_serving_ensemble();
+    if (faults_left > 0 && std::ranges::any_of(running, &command::acts) && chance_.one_in(30)) {
+      --faults_left;
+      if (chance_.one_in(3)) {
+        running.pop_front();
+        world_.count("online recovery killed");
+      } else {
+        strike_node();
+      }
+    }
+    running.remove_if([&](command& one) {
+      const bool has_ended = one.advance();
+      if (has_ended) error = one.error();
+      return has_ended;
+    });
+  }
+  for (const auto& survivor : survivors_) start(survivor.first);
+  return error;
+}
+
+void online_recovery_check::strike_node() {
+  const auto id = any_survivor();
+  world_.count("node dies in an online recovery");
+  nodes_.crash(id, chance_.one_in(2));
+  if (survivors_.size() == 1 || chance_.one_in(2)) return;
+  stop(id);
+  survivors_.erase(id);
+}
+
+void online_recovery_check::require_one_serving_ensemble() {
+  for (const auto& [id, n] : nodes_.nodes())
+    if (n->up && n->role == commit::role::leading && !nodes_.belongs(id))
+      world_.breach("ensembles_apart", "node " + std::to_string(id) + " leads an ensemble that was recovered");
+}
+
+void online_recovery_check::add_spares() {
+  for (const auto& one : before_.members) {
+    if (survivors_.contains(one.id)) continue;
+    nodes_.wipe(one.id);
+    if (backups_ != nullptr) backups_->set_record(one.id, {});
+    start(one.id);
+  }
+  const auto had_vote = [&](const auto& survivor) { return before_.votes(survivor.first); };
+  const auto wanted = std::ranges::any_of(survivors_, had_vote) ? before_.voters() : survivors_.size();
+  std::string why;
+  const auto is_complete = [&] {
+    why = "a spare has no vote";
+    return nodes_.converged(&why) && nodes_.membership().former.empty() && nodes_.membership().voters() >= wanted;
+  };
+  if (!wait_for(is_complete, nodes_.converges_within_ms()))
+    world_.breach("converges", "after an online recovery " + why);
+}
+
+/// The new ensemble takes the repository over, and the moments of both timelines stay restorable.
+void online_recovery_check::judge_timelines() {
+  std::string why;
+  const auto due_ms = world_.now_ms() + backups::settles_within_ms;
+  while (!backups_->settled(&why)) {
+    if (world_.now_ms() > due_ms) return world_.breach("backups_current", "after an online recovery " + why);
+    pass(100);
+  }
+  oracle(world_, nodes_).require_restorable(backups_->repository().inspect(), true, chance_);
+  world_.count("online recovery starts a timeline");
+}
+
+}  // namespace troupe::sim
