@@ -52,4 +52,5 @@ struct NodeState {
   claimedFor @14 :UInt8;
   doneTicket @15 :UInt64;
   refusal @16 :Text;
+  fencedBy @17 :UInt8;
 }

@@ -103,6 +103,7 @@ orders::node_state observed_state(const status_board& board, const peer::options
   const bool writes_record = links.ensemble_level >= level_since("BeginMembers.identity");
   state.has_written = own->has_leader() && (identity.id != 0 ? own->zxid >= identity.since : !writes_record);
   state.corrupt = own->repairing || own->data == zab::voter_data::lost;
+  state.fenced_by = own->fenced_by;
   state.intact = own->data == zab::voter_data::intact;
   for (const auto& link : own->links)
     if (link.connected) state.connected.push_back(link.peer);

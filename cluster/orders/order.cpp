@@ -115,6 +115,7 @@ std::string encode(const node_state& from) {
   to.setHasWritten(from.has_written);
   to.setIntact(from.intact);
   to.setCorrupt(from.corrupt);
+  to.setFencedBy(from.fenced_by);
   to.setMembers(members_text(from.members).c_str());
   to.setWantedVoters(from.wanted_voters);
   std::ranges::copy(from.connected, to.initConnected(static_cast<unsigned>(from.connected.size())).begin());
@@ -139,6 +140,7 @@ node_state decode_state(std::string_view bytes) try {
           .has_written = from.getHasWritten(),
           .intact = from.getIntact(),
           .corrupt = from.getCorrupt(),
+          .fenced_by = from.getFencedBy(),
           .members = read_members(from.getMembers()),
           .wanted_voters = from.getWantedVoters(),
           .connected = std::vector<node_id>(connected.begin(), connected.end()),

@@ -55,6 +55,7 @@ struct node_state {
   bool has_written = false;  ///< it serves, and has applied a transaction that its ensemble has committed
   bool intact = false;       ///< its vote counts in an election
   bool corrupt = false;      ///< it has data that it cannot read
+  node_id fenced_by = 0;     ///< that member has been recovered into a new ensemble
   zab::membership members{};
   std::uint8_t wanted_voters = 0;
   std::vector<node_id> connected{};

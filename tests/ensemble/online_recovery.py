@@ -10,7 +10,7 @@ import tempfile
 import harness
 import zoo_servers
 from changing import ChangingTest
-from status_reads import wait_for_status
+from status_reads import wait_for_finding, wait_for_status
 
 
 class RecoveryTest(ChangingTest):
@@ -65,6 +65,7 @@ class Survivors(RecoveryTest):
         pid = e.pid(1)
         self.assertIn("Lost: any later write", e.tool("recover", self.file(1), "--dry-run"))
         self.assert_fails("--yes", self.file(1))
+        self.assert_fails("runs, but not on", self.file(1), f'--set=data-dir="{self.scratch()}"', "--yes")
         self.assertEqual(self.set_aside(1), [])
         e.tool("recover", self.file(1), "--yes")
         self.assertEqual((e.mode(1), e.pid(1), len(self.set_aside(1))), ("leader", pid, 1))
@@ -170,6 +171,17 @@ class Interruptions(RecoveryTest):
 
 
 class Forks(RecoveryTest):
+    def test_a_fenced_node_is_recovered_only_on_an_explicit_choice(self):
+        e = self.begin(2)
+        e.kill(1)
+        e.tool("recover", self.file(2), "--yes")
+        e.start(1)
+        wait_for_finding(self.file(1), "node-fenced")
+        self.lose(2)
+        self.assert_fails("is fenced", self.file(1), "--yes")
+        e.tool("recover", self.file(1), "--use=data", "--yes")
+        self.create(1, "/after")
+
     def test_forks_are_not_joined_although_they_end_in_different_epochs(self):
         e = self.begin(2)
         self.create(1, "/common")

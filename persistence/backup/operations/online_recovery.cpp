@@ -74,6 +74,11 @@ void online_recovery::survey() {
 
 const orders::node_state& online_recovery::newest_node() const {
   const auto* newest = nodes_.find(request_.self);
+  const auto drills = nodes_where([](const auto& node) { return is_drill(node.data.mark); });
+  const auto real = nodes_where([](const auto& node) { return !is_drill(node.data.mark) && node.offered().last != 0; });
+  if (!drills.empty() && !real.empty())
+    throw invalid_request("a restore drill includes " + node_list_text(drills) + ", but not " + node_list_text(real) +
+                          ". Nothing was changed; remove the nodes of production from the members of the drill");
   for (const auto& node : nodes_.states())
     if (is_older(newest->offered(), node.offered())) newest = &node;
   const auto forks = nodes_where([&](const auto& node) { return conflicts(node.offered(), newest->offered()); });
@@ -82,6 +87,13 @@ const orders::node_state& online_recovery::newest_node() const {
                           node_list_text({newest->id}) +
                           ": each has writes that the other lacks. Nothing was changed; stop the nodes whose data you "
                           "do not want, and run this command on one of the others");
+  const auto fenced =
+      nodes_where([&](const auto& node) { return node.fenced_by != 0 && node.data.mark == newest->data.mark; });
+  if (!fenced.empty() && request_.choice == recovery_choice::undecided)
+    throw invalid_request(
+        "the data of " + node_list_text(fenced) +
+        " is fenced: other nodes were recovered before, have later writes, and may serve. Nothing was "
+        "changed. Only if those nodes are gone for good, choose --use=repository or --use=data");
   return *newest;
 }
 

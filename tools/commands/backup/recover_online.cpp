@@ -68,6 +68,11 @@ int recover_online(const node_config& node, const backup_place& place, backup::r
   running_nodes channel(node);
   backup::online_recovery operation(env, channel, {node.id, node.data_dir, channel.members(), choice});
   operation.survey();
+  // A copy of the file on another machine names the real nodes, and gives no rights to their data.
+  if (operation.nodes().find(node.id) != nullptr && !persistence::is_used_by_node(node.data_dir))
+    throw std::runtime_error(
+        backup::node_list_text({node.id}) + " runs, but not on " + node.data_dir.string() +
+        " of this machine. Nothing was changed; run this command beside a node, with its own file");
   print_survivors(operation.nodes());
   const auto plan = operation.plan();
   print_online_plan(plan);
