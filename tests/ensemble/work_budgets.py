@@ -2,6 +2,7 @@
 
 import json
 import struct
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 from kazoo.security import make_acl
@@ -150,6 +151,17 @@ class WorkBudgets(harness.EnsembleTest):
         owner.delete("/wide/in/0")
         self.assertEqual(json.loads(harness.run(*command)[1]), {"deleted": "/wide", "znodes": 10_001})
         self.assertIsNone(owner.exists("/wide"))
+
+    def test_deleteall_does_not_repeat_a_transaction_for_each_znode_that_another_client_deleted(self):
+        paths = ["/shared"] + ["/shared/%d" % i for i in range(3000)]
+        self.create(self.connect(), paths)
+        before = self.ensemble.fresh_metrics(1)["bytes_received_count"]
+        command = "cli", "--server=" + self.ensemble.connect, "deleteall", "/shared", "-b", "100"
+        with ThreadPoolExecutor() as pool:
+            results = list(pool.map(lambda _: harness.run(*command), range(2)))
+        self.assertIn(0, [code for code, _, _ in results])
+        self.assertIsNone(self.client().exists("/shared"))
+        self.assertLess(self.ensemble.fresh_metrics(1)["bytes_received_count"] - before, 200 * len(paths))
 
     def test_the_work_of_an_unordered_page_does_not_depend_on_the_number_of_children(self):
         client = self.connect()

@@ -8,10 +8,11 @@ namespace {
 
 constexpr std::size_t max_held_paths = 10'000;
 constexpr std::size_t max_pipelined_reads = 1'000;
+constexpr std::size_t max_outrun_pages = 100;
 constexpr std::size_t max_multi_bytes = 512 << 10;  // A request must stay below a megabyte.
 constexpr std::size_t bytes_per_delete = 17;        // besides its path
 
-bool still_exists(zk::err error, const std::string& path) {
+bool was_found(zk::err error, const std::string& path) {
   if (error != zk::err::ok && error != zk::err::no_node) throw refusal(error, path);
   return error == zk::err::ok;
 }
@@ -65,7 +66,7 @@ void subtree_deletion::push_counted(std::string path, std::size_t child_count) {
 }
 
 void subtree_deletion::push_children(const std::string& parent, const children& listed) {
-  if (!still_exists(listed.error, parent)) return;
+  if (!was_found(listed.error, parent)) return;
   const auto prefix = parent + '/';
   for (const auto& name : listed.names) stack_.push_back({step::count, prefix + name});
 }
@@ -75,7 +76,7 @@ void subtree_deletion::count() {
   const auto stats = nodes_.stat_all(paths);
   for (std::size_t i = 0; i < paths.size(); ++i) {
     const auto& [error, stat] = stats[i];
-    if (still_exists(error, paths[i])) push_counted(std::move(paths[i]), static_cast<std::size_t>(stat.num_children));
+    if (was_found(error, paths[i])) push_counted(std::move(paths[i]), static_cast<std::size_t>(stat.num_children));
   }
 }
 
@@ -100,7 +101,7 @@ void subtree_deletion::recount() {
   if (!stat) return;
   const auto left = static_cast<std::size_t>(stat->num_children);
   // A client that creates children faster than they are deleted would keep this going for ever.
-  if (left >= parent.children) throw refusal(zk::err::not_empty, parent.path);
+  if (left >= parent.children && ++outrun_pages_ > max_outrun_pages) throw refusal(zk::err::not_empty, parent.path);
   push_counted(std::move(parent.path), left);
 }
 
@@ -114,19 +115,23 @@ void subtree_deletion::flush() {
     remove(std::exchange(batch, {}));
     bytes = 0;
   }
-  remove(std::move(batch));
+  remove(batch);
   if (!stack_.empty()) on_progress_(deleted_);
 }
 
-void subtree_deletion::remove(std::vector<std::string> batch) {
-  while (!batch.empty()) {
-    has_sent_deletes_ = true;
-    const auto refused = nodes_.remove_all(batch);
-    if (!refused) break;
-    if (refused->code != zk::err::no_node) throw *refused;
-    std::erase(batch, refused->path);
+void subtree_deletion::remove(const std::vector<std::string>& batch) {
+  if (batch.empty()) return;
+  has_sent_deletes_ = true;
+  const auto refused = nodes_.remove_all(batch);
+  if (!refused) {
+    deleted_ += batch.size();
+    return;
   }
-  deleted_ += batch.size();
+  if (refused->code != zk::err::no_node) throw *refused;
+  // Another client deletes here too, and could make every further attempt at the transaction fail.
+  const auto errors = nodes_.remove_each(batch);
+  for (std::size_t i = 0; i < batch.size(); ++i)
+    if (was_found(errors[i], batch[i])) ++deleted_;
 }
 
 }  // namespace troupe::tools::cli

@@ -39,7 +39,7 @@ class subtree_deletion {
   void list_page();
   void recount();
   void flush();
-  void remove(std::vector<std::string> batch);
+  void remove(const std::vector<std::string>& batch);
 
   znodes& nodes_;
   std::size_t batch_size_;
@@ -47,6 +47,7 @@ class subtree_deletion {
   std::vector<task> stack_;         ///< each znode is above its parent
   std::vector<std::string> ready_;  ///< to be deleted in this order
   std::size_t deleted_ = 0;
+  std::size_t outrun_pages_ = 0;  ///< after which the parent had no fewer children
   bool has_sent_deletes_ = false;
 };
 

@@ -164,10 +164,20 @@ std::vector<std::pair<zk::err, zk::stat>> znodes::stat_all(const std::vector<std
   return found;
 }
 
+std::vector<zk::err> znodes::remove_each(const std::vector<std::string>& paths) {
+  std::vector<zk::err> errors;
+  for (const auto& path : paths)
+    send_request(session_, requests::remove(session_.on_server(path), -1),
+                 [&](zk::err error, const auto&) { errors.push_back(error); });
+  session_.wait_for_all();
+  return errors;
+}
+
 children znodes::list_some(const std::string& path) {
   try {
     return {value_or_refusal(session_, path, requests::unordered_page(checked(path))).names, {}};
   } catch (const refusal&) {
+    // ZooKeeper, older releases and access rules each refuse pages with a code of their own.
     return std::move(list_all({path}).front());
   }
 }

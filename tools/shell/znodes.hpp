@@ -39,6 +39,7 @@ class znodes {
   std::vector<children> list_all(const std::vector<std::string>& paths);
   std::vector<std::pair<zk::err, znode>> get_all(const std::vector<std::string>& paths);
   std::vector<std::pair<zk::err, zk::stat>> stat_all(const std::vector<std::string>& paths);
+  std::vector<zk::err> remove_each(const std::vector<std::string>& paths);
   /// One page of children, in no order. All of them if the server has no such pages.
   children list_some(const std::string& path);
   std::pair<zk::acl_list, zk::stat> acl(const std::string& path);
