@@ -62,6 +62,7 @@ class reply_ledger {
     std::erase_if(bodies_, [](const auto& entry) { return entry.second.expired(); });
   }
 
+  bool knows_pool() const { return limit_bytes_ != SIZE_MAX; }
   std::size_t bytes() const { return bytes_; }
   bool has_room() const { return bytes_ + state_bytes_ < limit_bytes_; }
   bool has_window(const reply_account& account) const { return account.unsent() < sizes_.window_bytes; }

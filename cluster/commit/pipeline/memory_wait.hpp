@@ -18,6 +18,7 @@ class memory_wait {
   bool hold(connection& client, std::string_view frame, effects& fx) {
     const bool has_room = ledger_.has_room() && ledger_.has_window(client.replies);
     if ((has_room && client.queue.empty()) || client.phase != connection::state::open) return false;
+    if (!ledger_.knows_pool()) return false;
     jute::reader in(frame);
     in.i32();  // xid
     const auto op = static_cast<zk::op>(in.i32());

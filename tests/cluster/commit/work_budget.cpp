@@ -95,6 +95,7 @@ TEST_CASE_FIXTURE(budgeted_node, "pipelined scans take many steps, and pings and
 
 TEST_CASE_FIXTURE(budgeted_node, "deferred reads see the write before them and not the write after them") {
   constexpr std::size_t scans = 20;
+  e.at(ensemble::leader).on_pool({});
   add(busy, op::create, create_body("/x-1", "", 1));
   for (std::size_t i = 0; i < scans; ++i) add(busy, op::get_ephemerals, body().str("/x-"));
   add(busy, op::create, create_body("/x-2", "", 1));
