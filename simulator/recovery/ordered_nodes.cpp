@@ -38,7 +38,8 @@ void ordered_nodes::advance() {
 
 void ordered_nodes::carry_out(node& n, const orders::order& given) {
   auto& own = machines_[n.id];
-  own.past = {.attempted = given};
+  own.past = orders::past_orders();
+  own.past.attempted = given;
   const bool from_repository = given.target.last != 0;
   const std::filesystem::path old = "old";
   const auto old_files = n.on_disk.live_snapshot();
