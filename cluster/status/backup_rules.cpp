@@ -81,6 +81,13 @@ std::optional<finding> backup_failure(const backup::status& state, node_id id, c
   if (archive.unavailable) {
     found.level = severity::critical;
     found.summary = attention + "the repository is missing, unreadable, or belongs to another ensemble";
+    found.remedies.push_back(remedy_for(archive.cause, id, node));
+    if (archive.cause == backup::problem_kind::foreign_repository)
+      found.remedies.push_back(
+          {"If this ensemble replaces the other one, stop the other one and take its repository over. Its backups "
+           "stay.",
+           node.for_node("backup now --take-over")});
+    found.remedies.push_back({"If the repository is lost for good, start a new one.", node.for_node("backup init")});
     // Nodes that have lost all disks bootstrap a new ensemble, to which their own backups are foreign.
     if (archive.cause == backup::problem_kind::foreign_repository && archive.base_name.empty())
       found.remedies.push_back(
@@ -89,13 +96,6 @@ std::optional<finding> backup_failure(const backup::status& state, node_id id, c
            node.for_node_with_input("restore --replace"),
            {},
            true});
-    found.remedies.push_back(remedy_for(archive.cause, id, node));
-    if (archive.cause == backup::problem_kind::foreign_repository)
-      found.remedies.push_back(
-          {"If this ensemble replaces the other one, stop the other one and take its repository over. Its backups "
-           "stay.",
-           node.for_node("backup now --take-over")});
-    found.remedies.push_back({"If the repository is lost for good, start a new one.", node.for_node("backup init")});
   } else if (archive.damaged || archive.failed_verifications != 0) {
     found.summary = attention + "the newest backup has failed its restore test";
     found.remedies.push_back(
