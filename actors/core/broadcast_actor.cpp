@@ -305,12 +305,14 @@ void broadcast_actor::dispatch() {
   if (e.rest) to_.election.send(msg::rest{});
   if (e.look) to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), e.heir});
   e.clear();
+  // Committed epochs tell forks apart, so a node that stops before its next tick must not forget one.
+  if (epoch_of(peer_.commit_point()) > epoch_of(commit_point_)) record_commit_point();
   if (report_due_ms_ == 0) report_status();
 }
 
 /// With read-only-mode, the commit point must be in the page cache before any client sees the transaction, so this actor
-/// writes it itself: the log writer may be in the middle of a sync. Without that mode, it only guards against truncation,
-/// so the log writer gets it once per tick and this thread stays away from the file system.
+/// writes it itself: the log writer may be in the middle of a sync. Without that mode, it may lag, so the log
+/// writer gets it once per tick and per epoch, and this thread stays away from the file system.
 void broadcast_actor::record_commit_point() {
   if (peer_.commit_point() <= commit_point_) return;
   commit_point_ = peer_.commit_point();
