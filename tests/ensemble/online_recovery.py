@@ -173,6 +173,7 @@ class Interruptions(RecoveryTest):
 class Forks(RecoveryTest):
     def test_a_fenced_node_is_recovered_only_on_an_explicit_choice(self):
         e = self.begin(2)
+        self.create(1, "/old")  # With an empty log, node 1 would join as a spare.
         e.kill(1)
         e.tool("recover", self.file(2), "--yes")
         e.start(1)
