@@ -33,7 +33,8 @@ void overrun() {
 
 void overrun_local_buffer() {
   char buffer[64];
-  for (char* volatile at = buffer;; at = at + 1) *static_cast<volatile char*>(at) = 1;
+  char* volatile start = buffer;  // The compiler must not know its size.
+  for (volatile char* at = start;; ++at) *at = 1;
 }
 
 void hoard() {
