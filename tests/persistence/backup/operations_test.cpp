@@ -253,7 +253,10 @@ TEST_CASE_FIXTURE(operated_node, "a mark gives another machine the same tree wha
   fill_store();
   const auto first = ensemble_restore(env, {.when = {.time_ms = now_ms - 1}, .into = {fresh.path}}).execute();
   CHECK(first.point.zxid == last() - 1);
-  CHECK(point_for({.when = {.time_ms = now_ms}, .mark = first.mark}).zxid == first.point.zxid);
+  restore_request later{.when = {.time_ms = now_ms}, .mark = first.mark};
+  CHECK_THROWS_AS(point_for(later), invalid_request);
+  later.time_is_relative = true;
+  CHECK(point_for(later).zxid == first.point.zxid);
   CHECK_THROWS_AS(point_for({.when = {.zxid = last() - 2}, .mark = first.mark}), invalid_request);
 }
 
