@@ -21,7 +21,8 @@ def measure(zkload: str, znodes: int) -> float:
         sites.reset_configuration()
         sites.start()
         sites.wait_for_all()
-        subprocess.run([zkload, "--fill", str(znodes), sites.host(1)], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([zkload, "--fill", str(znodes), "--clients", "8", "--depth", "128", sites.host(1)],
+                       check=True, stdout=subprocess.DEVNULL)
         for node in sites.observers:
             sites.wait_for_metric(node, "znode_count", at_least=znodes)
         sites.kill(1, 2, 3)
