@@ -9,7 +9,11 @@
 
 #include <algorithm>
 #include <array>
+#include <caf/actor_system_config.hpp>
+#include <caf/thread_hook.hpp>
+#include <cstdlib>
 #include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -35,6 +39,7 @@ std::array<fatal_signal, 6> fatal_signals{{{SIGSEGV, "SIGSEGV (an invalid memory
 
 /// Never freed, because a signal may arrive while the process exits.
 std::map<const void*, std::string>* plugins_by_base = nullptr;
+pid_t node_process_id = 0;
 
 /// It needs no constructor, so a signal handler may read it in any thread.
 struct trap_state {
@@ -60,18 +65,30 @@ class trapped_thread {
   trapped_thread() {
     const stack_t own{signal_stack_.data(), 0, signal_stack_.size()};
     ::sigaltstack(&own, &previous_);
-    this_trap.stack = &stack_;
   }
   /// exit() destroys the objects of the calling thread before anything else.
   ~trapped_thread() {
-    if (this_trap.cause != nullptr) stop_this_thread("a call of exit()");
+    intercept_exit("a call of exit()");
     ::sigaltstack(&previous_, nullptr);
   }
+
+  handler_stack& stack_for_handlers() { return stack_ ? *stack_ : stack_.emplace(); }
 
  private:
   std::vector<char> signal_stack_ = std::vector<char>(128 << 10);
   stack_t previous_{};
-  handler_stack stack_;
+  std::optional<handler_stack> stack_;
+};
+
+trapped_thread& trap_this_thread() {
+  thread_local trapped_thread prepared;
+  return prepared;
+}
+
+struct trapping_hook final : caf::thread_hook {
+  void init(caf::actor_system&) override {}
+  void thread_started() override { trap_this_thread(); }
+  void thread_terminates() override {}
 };
 
 /// A write that faults just outside mapped memory has probably overwritten that memory on its way.
@@ -131,6 +148,8 @@ void watch_for_crashes_of(const std::string& plugin, const void* base) {
   if (plugins_by_base == nullptr) {
     plugins_by_base = new std::map<const void*, std::string>;
     plugin_on_stack();  // The first backtrace loads a library, which a signal handler must not do.
+    node_process_id = ::getpid();
+    std::at_quick_exit([] { intercept_exit("a call of quick_exit()"); });
     struct sigaction action {};
     action.sa_sigaction = on_fatal_signal;
     action.sa_flags = SA_SIGINFO | SA_ONSTACK;
@@ -139,8 +158,16 @@ void watch_for_crashes_of(const std::string& plugin, const void* base) {
   plugins_by_base->emplace(base, plugin);
 }
 
+void trap_threads_of(caf::actor_system_config& config) { config.add_thread_hook<trapping_hook>(); }
+
+void intercept_exit(const char* cause) {
+  if (::getpid() != node_process_id) return;  // No plug-in is loaded, or this is a child that a plug-in has forked.
+  if (this_trap.cause != nullptr) stop_this_thread(cause);
+  if (const auto* plugin = plugin_on_stack()) report_and_quarantine(cause, "plug-in ", *plugin);
+}
+
 crash_trap::crash_trap(const std::string& request_type, std::atomic<const char*>& cause) {
-  thread_local trapped_thread prepared;
+  this_trap.stack = &trap_this_thread().stack_for_handlers();
   auto& name = this_trap.request_type;
   name[request_type.copy(name.data(), name.size() - 1)] = '\0';
   running_type = name.data();

@@ -1,11 +1,12 @@
 #pragma once
-/// Fatal signals in the code of plug-ins.
+/// Fatal signals and calls of exit() in the code of plug-ins.
 ///
 /// A handler that crashes does so on every node that runs the call, so ending the process would let one client take the quorum.
 /// Instead, the handler's thread stops for good where it is. Nothing is unwound, and the type's object is never used again.
 /// If the node's memory is evidently corrupt, or if another thread crashes in a plug-in, the node restarts (quarantine.hpp).
 
 #include <atomic>
+#include <caf/fwd.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -15,6 +16,12 @@ namespace troupe::actors {
 
 /// Installs the signal handlers at its first call. `base` is the address at which the plug-in is loaded.
 void watch_for_crashes_of(const std::string& plugin, const void* base);
+
+/// Extends the watch to a stack overflow and to exit() in custom actors. Call it before the actor system starts.
+void trap_threads_of(caf::actor_system_config&);
+
+/// Treats an attempt of a plug-in to end the process as its crash. Returns if the process may end.
+void intercept_exit(const char* cause);
 
 /// While it exists, a crash of the constructing thread stops only that thread. So does a call of exit().
 class crash_trap {

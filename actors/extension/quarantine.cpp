@@ -2,12 +2,12 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <cstdlib>
 #include <fstream>
 #include <memory_resource>
 #include <sstream>
@@ -69,7 +69,7 @@ void restart_without(std::string_view name) {
   if (::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0) ::closefrom(STDERR_FILENO + 1);
   ::execve(command.program, command.arguments.data(), command.environment.data());
   write_last_words({"troupe: cannot execute ", command.program, "; start the node again\n"});
-  std::_Exit(1);
+  ::syscall(SYS_exit_group, 1);  // _Exit() would count as another crash of the plug-in.
 }
 
 std::string page_faults_of(pid_t thread) {

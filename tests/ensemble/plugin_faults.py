@@ -45,7 +45,7 @@ class PluginFaults(unittest.TestCase):
 
     def test_a_crashing_call_that_is_repeated_at_every_node_costs_no_node(self):
         leader = self.start(3, **{"request-types": '[{name = "walks", reads = 1000000}]'})
-        crashes = ["divides", "reads", "writes", "dangles", "recurses", "exits", "aborts"]
+        crashes = ["divides", "reads", "writes", "dangles", "recurses", "exits", "exits-at-once", "exits-quickly", "aborts"]
         if "TSAN_OPTIONS" not in os.environ:  # Under a sanitizer, a handler has no stack of its own.
             crashes.append("smashes")
         for node in self.ensemble.nodes:
@@ -98,6 +98,10 @@ class PluginFaults(unittest.TestCase):
             self.ensemble.resume(1)
             for one in calls:
                 one.get()
+
+    def test_a_child_process_of_a_handler_may_exit(self):
+        self.start(1)
+        call(self.client(1), "forks").get()
 
     def test_a_loaded_plugin_may_be_overwritten(self):
         self.start(1)

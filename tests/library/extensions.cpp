@@ -89,14 +89,19 @@ TEST_CASE("a leader-only actor answers through a follower, and a graceful stop c
 }
 
 TEST_CASE("a node that crashes in a custom actor names the plug-in, and serves again without the actor") {
+  std::string fault;
+  SUBCASE("abort") { fault = "abort"; }
+  SUBCASE("exit") { fault = "exit"; }
+  SUBCASE("_Exit") { fault = "_Exit"; }
+  SUBCASE("stack overflow") { fault = "recurse"; }
   const testing::ensemble nodes(
       {1,
        {plugin_in("REPORTER_PLUGIN")},
        {R"(actors=[{name="it", type="test.reporter", client-identity="digest:ann", client-password-file="node.conf"}])"}});
   async::client zk(nodes.connect_string());
-  CHECK_THROWS(zk.ask("it", "abort").get());
-  CHECK(nodes.server_log(1).find("the node has crashed in the plug-in ") != std::string::npos);
+  CHECK_THROWS(zk.ask("it", fault).get());
+  REQUIRE(nodes.server_log(1).find("the node has crashed in the plug-in ") != std::string::npos);
   zk.sync().get();
-  CHECK_THROWS_WITH(zk.ask("it", "abort").get(), Contains("has ended"));
+  CHECK_THROWS_WITH(zk.ask("it", fault).get(), Contains("has ended"));
   zk.create("/afterwards", "").get();
 }

@@ -3,9 +3,17 @@
 #include <unistd.h>
 
 #include <caf/event_based_actor.hpp>
+#include <cstdint>
+#include <cstdlib>
 #include <troupe/client.hpp>
 #include <troupe/node_actor.hpp>
 #include <troupe/plugin.hpp>
+
+namespace {
+
+std::size_t recurse(std::size_t depth) { return depth == 0 ? 0 : recurse(depth - 1) + 1; }
+
+}  // namespace
 
 extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
   using namespace troupe;
@@ -19,6 +27,9 @@ extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
       return {[](const asked& question) -> answered {
         if (question.bytes == "pid") return {std::to_string(::getpid())};
         if (question.bytes == "abort") std::abort();
+        if (question.bytes == "exit") std::exit(1);
+        if (question.bytes == "_Exit") std::_Exit(1);
+        if (question.bytes == "recurse") recurse(SIZE_MAX);
         throw std::runtime_error("asked to fail");
       }};
     };

@@ -1,6 +1,7 @@
-/// A plug-in whose handlers crash, each in another way, and one that only computes.
+/// A plug-in whose handlers crash, each in another way, and two that work.
 
 #include <sys/mman.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -67,6 +68,12 @@ class crashing final : public request_type {
       compute();
       return "{}";
     }
+    if (how == "forks") {
+      const pid_t child = ::fork();
+      if (child == 0) std::_Exit(0);
+      ::waitpid(child, nullptr, 0);
+      return "{}";
+    }
     if (how == "reads") return {*nowhere};
     tree.create("/half-done", "");
     if (how == "divides") zero = 100 / zero;
@@ -75,6 +82,8 @@ class crashing final : public request_type {
     if (how == "recurses") recurse(nullptr);
     if (how == "walks") recurse(&tree);
     if (how == "exits") std::exit(1);
+    if (how == "exits-at-once") ::_exit(1);
+    if (how == "exits-quickly") std::quick_exit(1);
     if (how == "overruns") overrun();
     if (how == "smashes") overrun_local_buffer();
     if (how == "hoards") hoard();
@@ -89,8 +98,9 @@ class crashing final : public request_type {
 }  // namespace
 
 extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
-  for (const auto* name :
-       {"divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "aborts", "smashes", "overruns"})
+  for (const auto* name : {"divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "exits-at-once",
+                           "exits-quickly", "aborts", "smashes", "overruns"})
     registry.add(std::make_shared<crashing>(name, 1000));
+  registry.add(std::make_shared<crashing>("forks", 60'000));
   for (const auto* name : {"computes", "hangs", "hoards"}) registry.add(std::make_shared<crashing>(name, 50));
 }

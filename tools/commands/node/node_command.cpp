@@ -8,12 +8,14 @@
 #include <spdlog/spdlog.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <iostream>
@@ -25,6 +27,7 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/processors.hpp"
+#include "actors/extension/crash_trap.hpp"
 #include "actors/extension/quarantine.hpp"
 #include "actors/http/server.hpp"
 #include "actors/kerberos/environment.hpp"
@@ -183,8 +186,9 @@ std::pair<std::filesystem::path, std::vector<std::string>> own_command() {
 
 void start_again() { std::apply(replace_process, own_command()); }
 
-void prepare_for_plugin_faults(const node_config& config) {
+void prepare_for_plugin_faults(const node_config& config, node_actor_config& caf) {
   if (config.plugins.empty()) return;
+  actors::trap_threads_of(caf);
   const auto [program, words] = own_command();
   actors::enable_quarantine(program, words, config.memory_bytes);
 }
@@ -208,7 +212,7 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   explain_crashes(config.data_dir);
   fit_connections(config);
   fit_memory(config);
-  prepare_for_plugin_faults(config);
+  prepare_for_plugin_faults(config, caf);
   fit_threads(config, caf);
   int code = 2;
   try {
@@ -292,3 +296,11 @@ run_command add_node(CLI::App& app) {
 }
 
 }  // namespace troupe::tools
+
+// These two have no hook like atexit(). The executable exports them, so plug-ins call them in place of the C library's.
+extern "C" void _exit(int code) {
+  troupe::actors::intercept_exit("a call of _exit()");
+  for (;;) ::syscall(SYS_exit_group, code);
+}
+
+extern "C" void _Exit(int code) noexcept { _exit(code); }
