@@ -94,6 +94,10 @@ remedy confirm_copy(const ensemble_view& view, node_id id) {
 }
 
 void add_copy_remedies(const ensemble_view& view, const electorate& voters, std::vector<remedy>& to) {
+  std::vector<node_id> empty;
+  for (const auto& [id, data] : voters.forgetful)
+    if (data == voter_data::blank || data == voter_data::lost) empty.push_back(id);
+  if (view.members.quorum(empty)) return;  // The originals would wait too.
   for (const auto& [id, data] : voters.forgetful)
     if (data == voter_data::copied) to.push_back(confirm_copy(view, id));
 }

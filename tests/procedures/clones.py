@@ -6,6 +6,7 @@ import harness
 import zoo_servers
 from remedies import IS_TROUPE, follow_first_remedy, wait_until_healthy
 from scenario import DiskSnapshot, Scenario, hide_copy
+from status_reads import wait_for_finding
 
 DYNAMIC = "reconfigEnabled=true\n"
 
@@ -93,6 +94,23 @@ class Clones(Scenario):
             self.assert_children(staging, "/app", ["shared"])
             listener.setblocking(False)
             self.assertRaises(BlockingIOError, listener.accept)
+
+    def test_one_clone_starts_beside_two_empty_voters(self):
+        production = self.changed_ensemble()
+        staging = self.machines(DYNAMIC)
+        DiskSnapshot(production, 1).copy_to(staging, 1)
+        if IS_TROUPE:  # The two may have lost writes, and ZooKeeper loses the whole tree if they start first.
+            staging.start()
+            place = f"--zoo-cfg={staging.path(1, 'zoo.cfg')}"
+            staging.wait_for(lambda: harness.four_letter_word(staging.address(1), "ruok"), "the node answers")
+            remedies = wait_for_finding(place, "no-quorum", "no majority has intact data")["remedies"]
+            self.assertIn("troupe recover", next(one["command"] for one in remedies if one.get("command")))
+            self.assertEqual(harness.run("recover", place, "--yes")[0], 0)
+        else:
+            staging.up(1, 2)
+        staging.up()
+        production.rolling_restart()
+        self.assert_apart(production, staging)
 
     def test_two_copies_and_an_empty_voter_start_at_the_addresses_of_the_members(self):
         ensemble = self.changed_ensemble()
