@@ -17,6 +17,13 @@ class RecoveryTest(ChangingTest):
     def file(self, node):
         return "--config-file=" + self.ensemble.path(node, "node.conf")
 
+    def file_without(self, node, key):
+        """As if the node got this key by --set."""
+        lines = pathlib.Path(self.ensemble.path(node, "node.conf")).read_text().splitlines(keepends=True)
+        shared = pathlib.Path(self.ensemble.path(node, "shared.conf"))
+        shared.write_text("".join(line for line in lines if not line.startswith(key + " =")))
+        return f"--config-file={shared}"
+
     def scratch(self):
         return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
@@ -106,14 +113,25 @@ class Survivors(RecoveryTest):
         self.create(1, "/kept/child")
         self.assertEqual(sorted(map(e.mode, (2, 3))) + [e.mode(1)], ["follower", "leader", "observer"])
 
+    def advice(status):
+            return [remedy["command"] for one in status["findings"] if "an existing ensemble" in one["summary"]
+                    for remedy in one["remedies"] if remedy["command"]]
+        command, = advice(wait_for_status(f"--zoo-cfg={e.path(1, 'zoo.cfg')}", advice, "a command for the empty voters"))
+        code, out, err = harness.run(*command.split()[1:], "--yes")
+        self.assertEqual(code, 0, out + err)
+        self.create(1, "/kept/child")
+
     def test_the_repository_is_used_if_it_has_more(self):
         repository = self.scratch()
         e = self.begin(3, {"backup": '{to = "%s", archive-every = 200ms}' % repository})
+        self.create(1, "/early")
+        e.wait_for_metric(3, "backup_archived_zxid", above=0)
         e.stop(3)
         self.create(1, "/late")
         e.wait_for(lambda: "/late" in harness.run("tree", f"--repository={repository}")[1], "/late is archived")
         e.stop(1, 2)
         e.start(3)
+        self.assert_fails("--repository=", self.file_without(3, "backup"), "--yes")
         self.assert_fails("--use=data", self.file(3), f"--repository={repository}/unmounted", "--yes")
         self.assertIn("from node 3", e.tool("recover", self.file(3), "--use=data", "--dry-run"))
         self.assertIn("from the repository", e.tool("recover", self.file(3), "--yes"))

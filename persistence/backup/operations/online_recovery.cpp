@@ -150,8 +150,14 @@ online_plan online_recovery::plan() const {
   std::vector<known_epoch> epochs;
   for (const auto& node : nodes_.states()) epochs.push_back({std::max(node.accepted_epoch, node.offered().epoch)});
   // A drill has the configuration of production, whose repository it must not inherit.
-  if (env_.has_repository() && request_.choice != recovery_choice::data && !is_drill(plan.newest.mark))
-    consider_repository(plan, epochs);
+  if (request_.choice != recovery_choice::data && !is_drill(plan.newest.mark)) {
+    if (env_.has_repository())
+      consider_repository(plan, epochs);
+    else if (recorded_backups(env_, request_.data).repository_id != 0)  // Beside a zoo.cfg, `backup` is only a flag.
+      throw invalid_request(
+          "this node has used a backup repository, which may have later transactions, but the configuration names "
+          "none. Nothing was changed; name it with --repository=WHERE, or accept the loss with --use=data");
+  }
   if (plan.zxid() == 0)
     throw std::runtime_error(plan.from_repository
                                  ? "the repository has no backup for this ensemble; nothing was changed"

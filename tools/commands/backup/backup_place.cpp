@@ -129,7 +129,9 @@ void complete(backup_place& place) {
         "--list and --remove, or use --set=backup=...");
   const auto& node = place.node.emplace(config_of(place.source));
   if (!node.backup.on())
-    throw usage_error(place.source.file().string() + ": has no key `backup`; docs/backup.md has an example");
+    throw usage_error(
+        place.source.file().string() +
+        ": has no key `backup`; if the node gets it by --set, repeat that flag. docs/backup.md has an example");
   const auto given = std::exchange(place.config, node.backup);
   override_access(place.config, given);
 }
