@@ -121,6 +121,18 @@ class Survivors(RecoveryTest):
         self.assertEqual(code, 0, out + err)
         self.create(1, "/kept/child")
 
+    def test_a_file_without_an_id_means_the_node_that_runs_on_its_data(self):
+        repository = self.scratch()
+        e = self.begin(3, {"backup": '{to = "%s", archive-every = 200ms}' % repository})
+        self.create(2, "/kept")
+        e.wait_for(lambda: "/kept" in harness.run("tree", f"--repository={repository}")[1], "/kept is archived")
+        shared = self.file_without(2, "id")
+        e.tool("restore", shared, "--replace", "--yes")
+        self.check_one_tree((1, 2, 3), "/kept")
+        self.lose(1, 3)
+        self.assertIn("Voters: node 2.", e.tool("recover", shared, "--use=data", "--yes"))
+        self.create(2, "/kept/child")
+
     def test_the_repository_is_used_if_it_has_more(self):
         repository = self.scratch()
         e = self.begin(3, {"backup": '{to = "%s", archive-every = 200ms}' % repository})

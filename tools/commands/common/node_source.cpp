@@ -10,6 +10,8 @@
 #include "actors/kerberos/environment.hpp"
 #include "actors/node/start_record.hpp"
 #include "base/text.hpp"
+#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/pause.hpp"
 #include "tools/commands/commands.hpp"
 
 namespace troupe::tools {
@@ -60,6 +62,17 @@ node_source with_service_settings(node_source source) {
   });
   source.settings.insert(source.settings.begin(), inherited.begin(), inherited.end());
   return source;
+}
+
+/// Nodes that share one file get their id by --set. A command beside such a node means that node, and not the default id.
+node_id id_of_running_node(const node_config& config) {
+  const auto is_other = [&](node_id id) {
+    return persistence::is_of_another_member(config.data_dir, config.ensemble, id);
+  };
+  if (!persistence::is_used_by_node(config.data_dir) || !is_other(config.id)) return config.id;
+  const auto members = config.membership().members;
+  const auto found = std::ranges::find_if_not(members, is_other, &zab::member::id);
+  return found != members.end() ? found->id : config.id;
 }
 
 }  // namespace
@@ -124,6 +137,13 @@ node_config config_of(const node_source& source) {
   auto loaded = load_node_source(with_service_settings(source), caf).loaded;
   const auto problems = joined(loaded.errors, "\n");
   if (!problems.empty()) throw usage_error(problems);
+  const auto sets_id = [](const std::string& setting) { return setting.starts_with("id="); };
+  if (const auto id = id_of_running_node(loaded.config);
+      id != loaded.config.id && std::ranges::none_of(source.settings, sets_id)) {
+    auto own = source;
+    own.settings.push_back("id=" + std::to_string(id));
+    return config_of(own);
+  }
   kerberos::use_configuration(loaded.config.kerberos_config);
   return std::move(loaded.config);
 }
