@@ -205,7 +205,7 @@ finding lack_of_intact_data(const ensemble_view& view, const electorate& voters)
   return found;
 }
 
-finding failed_bootstrap(const ensemble_view& view, discovery_verdict verdict) {
+finding failed_bootstrap(const ensemble_view& view, const electorate& voters, discovery_verdict verdict) {
   const node_commands node(view, command_node(view));
   finding found;
   if (verdict == discovery_verdict::members_differ) {
@@ -223,6 +223,7 @@ finding failed_bootstrap(const ensemble_view& view, discovery_verdict verdict) {
     found.remedies.push_back({"Check that `members` lists all nodes, and start them with their data."});
     found.remedies.push_back(
         {"If that peer is left over from before a restore, stop it, and restart the nodes that have no data."});
+    add_recovery(view, voters, found.remedies);  // That peer may be an observer, with the only copy.
   }
   return found;
 }
@@ -261,7 +262,7 @@ finding reason_for_no_leader(const ensemble_view& view, const electorate& voters
   const auto verdict = voters.waiting ? voters.waiting->verdict : discovery_verdict::too_few_voters;
   if (verdict == discovery_verdict::members_differ || verdict == discovery_verdict::bootstrap_not_allowed ||
       verdict == discovery_verdict::ensemble_exists)
-    return failed_bootstrap(view, verdict);
+    return failed_bootstrap(view, voters, verdict);
   if (verdict == discovery_verdict::writes_may_be_lost) return lack_of_intact_data(view, voters);
   // Judged by the reports and not by the verdict, which is absent between two attempts of a leader.
   auto intact = voters.present;

@@ -113,7 +113,19 @@ class Survivors(RecoveryTest):
         self.create(1, "/kept/child")
         self.assertEqual(sorted(map(e.mode, (2, 3))) + [e.mode(1)], ["follower", "leader", "observer"])
 
-    def advice(status):
+    def test_status_advises_recover_if_only_an_observer_has_data(self):
+        e = self.ensemble = zoo_servers.Troupe()
+        self._ensembles.append(e)
+        e.observers = {3}
+        e.reset_configuration()
+        e.up()
+        self.create(3, "/kept")
+        e.kill(1, 2)
+        for node in 1, 2:
+            shutil.rmtree(e.data(node) / "troupe")
+        e.start(1, 2)
+
+        def advice(status):
             return [remedy["command"] for one in status["findings"] if "an existing ensemble" in one["summary"]
                     for remedy in one["remedies"] if remedy["command"]]
         command, = advice(wait_for_status(f"--zoo-cfg={e.path(1, 'zoo.cfg')}", advice, "a command for the empty voters"))
