@@ -47,8 +47,10 @@ memory_allowance memory_budget::update(const memory_use& use) {
   allowed.overhead_bytes = std::max(least_overhead_bytes, left_of(use.resident, counted));
   allowed.used_bytes = counted + allowed.overhead_bytes;
   if (memory_bytes_ == 0) return allowed;
-  allowed.reserve_bytes =
+  const auto reserve_bytes =
       std::min(copies_of_read_value * left_of(use.oversized_value, large_write_bytes), share(most_reserve_percent));
+  // The reserve is for replies, so the pool uses it first. Counting both would let readers stop the growth of the tree.
+  allowed.reserve_bytes = left_of(reserve_bytes, use.pooled());
   const auto taken = allowed.used_bytes + allowed.reserve_bytes;
   level_ = std::clamp(level_, level_of(taken), level_of(taken + share(hysteresis_percent)));
   const auto total = taken - std::min(peak_bytes_ - counted, share(reusable_percent));

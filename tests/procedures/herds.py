@@ -130,5 +130,26 @@ class ActorPort(Plain):
     port_key = "actor-port"
 
 
+@only_troupe
+class FullPool(scenario.Scenario):
+    def test_the_tree_grows_beside_a_very_large_value_while_readers_fill_the_pool(self):
+        server = self.ensemble(f"maxSessionTimeout={SESSION_TIMEOUT_MS}", size=1, memory_mib=256, flags=["-Djute.maxbuffer=12000000"])
+        writer = self.client(server)
+        paths = [writer.create(f"/view-{i}", bytes(900_000)) for i in range(80)]
+        writer.create("/configset", bytes(11_000_000))
+        for path in paths:
+            reader = PacedClient(server.address(1), Pace(mbit_per_s=100))
+            self.addCleanup(reader.socket.close)
+            reader.open_session()
+            reader.send_batch([(raw.GET_DATA, raw.path_and_watch(path))])
+
+        def is_full():
+            metrics = harness.parse_metrics(harness.four_letter_word(server.address(1), "mntr"))
+            return int(metrics["memory_waiting_connections"]) + int(metrics["stalled_connections_closed_total"]) > 0
+        server.wait_for(is_full, "the pool is full")
+        for i in range(20):
+            writer.create(f"/new-{i}")
+
+
 if __name__ == "__main__":
     harness.main()
