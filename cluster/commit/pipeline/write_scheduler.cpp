@@ -84,7 +84,8 @@ void write_scheduler::schedule(flow& waiting) {
 
 std::optional<write_scheduler::queued_write> write_scheduler::pop(const pipeline_load& load) {
   if (empty() || !admits(std::get<flow*>(turns_.top())->queue.front().request.body, load)) return {};
-  std::tie(virtual_time_, std::ignore, in_service_) = turns_.top();
+  virtual_time_ = std::max(virtual_time_, std::get<0>(turns_.top()));
+  in_service_ = std::get<flow*>(turns_.top());
   turns_.pop();
   auto write = std::move(in_service_->queue.front());
   in_service_->queue.pop_front();
@@ -104,8 +105,11 @@ void write_scheduler::on_prepared(const pipeline_load& before, const pipeline_lo
   delay_.on_prepared(in_service_may_probe_, before, after);
   if (in_service_bytes_ == 0) return;
   // With a large ACL, a write of a few bytes makes a large transaction.
-  served.virtual_finish = virtual_time_ + std::max(in_service_bytes_, after.cost() - before.cost());
-  if (!served.queue.empty()) schedule(served);
+  const auto cost = std::max(in_service_bytes_, after.cost() - before.cost());
+  served.virtual_finish = virtual_time_ + cost;
+  if (!served.queue.empty()) return schedule(served);
+  // New flows start at the virtual time. If it stood still, a stream of them would starve every flow that was charged.
+  virtual_time_ += (cost + turns_.size()) / (turns_.size() + 1);
 }
 
 void write_scheduler::on_tick(std::int64_t uptime_ms, const pipeline_load& load) {

@@ -112,6 +112,25 @@ TEST_CASE("sessions get equal bytes, not equal numbers of writes") {
   CHECK(ids_in_order(scheduler) == std::vector<std::uint64_t>{100, 1, 2, 3, 101, 4, 5, 6, 102});
 }
 
+TEST_CASE("a stream of sessions that each write once does not starve a session that writes again") {
+  constexpr session_id steady = 1'000;
+  for (const std::size_t bytes : {1, 10'000}) {
+    for (const std::uint64_t backlog : {10, 1'000}) {
+      commit::write_scheduler scheduler(test_window, SIZE_MAX);
+      session_id newest = steady;
+      const auto push_new = [&] { scheduler.push(queued(++newest, 0, op::set_data, std::string(bytes, 'x')), {}); };
+      for (const std::uint64_t id : {1, 2}) scheduler.push(queued(steady, id, op::set_data, "x"), {});
+      for (std::uint64_t i = 0; i < backlog; ++i) push_new();
+      std::uint64_t served = 0;
+      for (; served < 10 * backlog && scheduler.pop({})->request.id != 2; ++served) {
+        scheduler.on_prepared({}, {});
+        push_new();
+      }
+      CHECK(served <= 3 * backlog);
+    }
+  }
+}
+
 TEST_CASE("a local session that becomes global does not overtake its own writes") {
   commit::write_scheduler scheduler(test_window, SIZE_MAX);
   for (std::uint64_t id = 1; id <= 3; ++id) scheduler.push(queued(0, id, op::set_data, "x"), {});
