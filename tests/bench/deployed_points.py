@@ -1,6 +1,7 @@
 """The points with the disk and network latency of a deployment, in the form of points.py.
 
 The latency is injected, for both sides alike. The data is on tmpfs, so that the real disk adds nothing."""
+import concurrent.futures
 import contextlib
 import os
 import struct
@@ -21,6 +22,7 @@ LOADS = {
     "hot-32x1": "--mix get=90,set=10 --clients 32 --depth 1 --keys 10 --base /hot",
 }
 LOADS_OF_FIVE = ("set-1x1 at a follower", "set-32x1", "hot-32x1")
+LARGE_WRITES = "--mix set=100 --clients 32 --depth 8 --size 10000 --keys 200 --base /large"
 PEER_PORT_DISTANCE = 500
 
 
@@ -59,9 +61,25 @@ class Deployment:
         connect = ensemble.connect
         if " at " in name:
             connect = ensemble.host(ensemble.wait_for_all() if name.endswith("leader") else ensemble.followers()[0])
-        own_pids = ",".join(map(str, [*ensemble.pids(), self.relay_pid, *spinners]))  # All other work counts as a disturbance.
-        return load_points.run_of(servers.run("zkload", "--keys", how.size(1000), *LOADS[name].split(), "--seconds", how.seconds,
-                                              "--warmup", min(how.seconds, 0.5), "--pids", own_pids, connect)[0])
+        return load_points.run_of(self.report(LOADS[name], how, min(how.seconds, 0.5), spinners, connect))
+
+    def report(self, load, how, warm_up_s, spinners, connect):
+        own_pids = ",".join(map(str, [*self.ensemble.pids(), self.relay_pid, *spinners]))  # All other work counts as a disturbance.
+        return servers.run("zkload", "--keys", how.size(1000), *load.split(), "--seconds", how.seconds, "--warmup", warm_up_s,
+                           "--pids", own_pids, connect)[0]
+
+    def large_writes(self, how, spinners):
+        """The runs of large writes alone, of large writes beside a small writer, and of that writer."""
+        ensemble = self.ensemble
+        warm_up_s = min(how.seconds, 2)  # The leader's window needs some round trips to grow.
+        alone = self.report(LARGE_WRITES, how, warm_up_s, spinners, ensemble.connect)
+        leader = ensemble.host(ensemble.wait_for_all())
+        with concurrent.futures.ThreadPoolExecutor() as beside:
+            flood = beside.submit(self.report, LARGE_WRITES, how, warm_up_s, spinners, ensemble.connect)
+            small = self.report(LOADS["set-1x1 at the leader"] + " --keys 1", how, warm_up_s, spinners, leader)
+        large = flood.result()
+        small["other_cpu_s"] -= large["client_cpu_s"]
+        return map(load_points.run_of, (alone, large, small))
 
 
 def warm_up(ensemble, how):
@@ -70,15 +88,21 @@ def warm_up(ensemble, how):
         servers.zkload(ensemble, *load_points.LOADS[name].split(), "--keys", how.size(1000), "--seconds", seconds, "--warmup", 0)
 
 
-def deployed(nodes, loads, machine, how):
-    rows = {}
+@contextlib.contextmanager
+def deployments(nodes, machine, how):
+    """Both sides, warmed up, and the processes that keep the cores awake."""
     with contextlib.ExitStack() as stack:
         stack.enter_context(mock.patch.object(tempfile, "tempdir", "/dev/shm"))
         stack.enter_context(mock.patch.dict(os.environ, ENSEMBLE_SETTINGS="ballast=false"))
         sides = [Deployment(stack, kind(nodes)) for kind in machine.kinds]
         if isinstance(sides[-1].ensemble, servers.ZooKeeper):
             warm_up(sides[-1].ensemble, how)
-        spinners = keep_cores_awake(stack)
+        yield sides, keep_cores_awake(stack)
+
+
+def deployed(nodes, loads, machine, how):
+    rows = {}
+    with deployments(nodes, machine, how) as (sides, spinners):
         for profile, latency in PROFILES.items():
             for side in sides:
                 side.set_latency(*latency)
@@ -87,3 +111,13 @@ def deployed(nodes, loads, machine, how):
                 turns = [[side.load(name, how, spinners) | floor for side in sides] for _ in range(how.runs)]
                 rows["%d nodes, %s: %s" % (nodes, profile, name)] = "ops/s", list(zip(*turns))
     return rows
+
+
+def large_writes(machine, how):
+    names = "set-10k-32x8", "set-10k-32x8 beside set-1x1", "set-1x1 beside set-10k-32x8"
+    latency = PROFILES["regions"]
+    with deployments(3, machine, how) as (sides, spinners):
+        for side in sides:
+            side.set_latency(*latency)
+        turns = [[[run | {"floor": sum(latency)} for run in side.large_writes(how, spinners)] for side in sides] for _ in range(how.runs)]
+    return {"3 nodes, regions: " + name: ("ops/s", [[runs[row] for runs in side] for side in zip(*turns)]) for row, name in enumerate(names)}

@@ -192,7 +192,8 @@ def grow_subscribers(machine, how):
 # By the table that their rows stand in.
 GROUPS = {
     "deployed": {"deployed-3": functools.partial(deployed_points.deployed, 3, deployed_points.LOADS),
-                 "deployed-5": functools.partial(deployed_points.deployed, 5, deployed_points.LOADS_OF_FIVE)},
+                 "deployed-5": functools.partial(deployed_points.deployed, 5, deployed_points.LOADS_OF_FIVE),
+                 "deployed-large": deployed_points.large_writes},
     "zookeeper": {**{name: functools.partial(load_points.load, name) for name in LOADS}, "fill": fill},
     "write-limit": {"write-limit": load_points.write_limit},
     "stale-reads": {"stale-reads": load_points.stale_reads},

@@ -141,8 +141,8 @@ class SmallestForm(unittest.TestCase):
         self.assertEqual(self.bench("--nodes=1", "write-limit").count("\nwrite-limit: set-"), 3)
 
     def test_injected_latency(self):
-        printed = self.bench("--without-zookeeper", "deployed-3")
-        self.assertEqual(printed.count("\n3 nodes, "), 18)
+        printed = self.bench("--without-zookeeper", "deployed-3", "deployed-large")
+        self.assertEqual(printed.count("\n3 nodes, "), 21)
 
     def test_stale_reads_of_two_executables(self):
         printed = self.bench("--against", harness.EXECUTABLE, "stale-reads")
