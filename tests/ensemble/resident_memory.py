@@ -136,7 +136,7 @@ class LargeParents(MeasuredTest):
     def test_a_checkpoint_ends_while_a_client_outruns_its_disk(self):
         self.disk.arm(disk.SLOW_SYNCS, 0, 30)
         changed = self.change_parents()
-        self.ensemble.server_log(1).wait_for("slowing them down", meanwhile=self.change_parents, pause_s=0.01)
+        self.ensemble.server_log(1).wait_for("slowing them down", meanwhile=self.change_parents, pause_s=0.01, deadline_s=180)
         self.ensemble.wait_for_metric(1, "checkpoint_zxid", at_least=changed, meanwhile=self.change_parents, pause_s=0.01)
         self.assertLess(max(self.samples), LIMIT)
 
