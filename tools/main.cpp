@@ -3,12 +3,14 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <exception>
 #include <map>
 #include <optional>
 
+#include "base/did_you_mean.hpp"
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/ensemble/cli_command.hpp"
@@ -65,6 +67,25 @@ std::map<std::string, tools::run_command> add_subcommands(CLI::App& app) {
   return by_name;
 }
 
+/// Throws usage_error at an unknown subcommand, of which CLI11 would only say that a subcommand is required.
+void check_subcommand_names(const CLI::App& program, const std::vector<std::string>& words) {
+  const auto* command = &program;
+  auto typed = program.get_name();
+  for (const auto& word : words) {
+    if (command->get_require_subcommand_min() == 0 || word.starts_with('-')) return;
+    const auto choices = command->get_subcommands([](const CLI::App*) { return true; });
+    const auto chosen = std::ranges::find_if(choices, [&](const CLI::App* one) { return one->check_name(word); });
+    if (chosen == choices.end()) {
+      std::vector<std::string> names(choices.size());
+      std::ranges::transform(choices, names.begin(), &CLI::App::get_name);
+      throw tools::usage_error("unknown subcommand '" + word + "': use one of " + troupe::joined(names, ", ") + " (`" +
+                               typed + " --help`)" + troupe::did_you_mean(word, {names.begin(), names.end()}));
+    }
+    command = *chosen;
+    typed += " " + word;
+  }
+}
+
 int parse_and_run(int argc, char** argv) {
   CLI::App app{
       "Troupe: a coordination service for ZooKeeper's clients.\n"
@@ -80,16 +101,15 @@ int parse_and_run(int argc, char** argv) {
   const auto value = first.substr(first.find('=') + 1);
   if (first.starts_with("--write-manual=")) return tools::write_manual(app, value);
   if (first.starts_with("--update-reference=")) return tools::update_reference(app, value);
-  // CLI11 would only say that a subcommand is required.
-  if (!first.empty() && first.front() != '-' && !subcommands.contains(first)) {
-    std::string names;
-    for (const auto* one : app.get_subcommands([](CLI::App*) { return true; }))
-      troupe::append_item(names, ", ", one->get_name());
-    tools::complain("unknown subcommand '" + first + "': use one of " + names + " (`troupe --help`)");
-    return 2;
+  std::vector<std::string> words(argv + 1, argv + argc);
+  if (first == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
   }
+  check_subcommand_names(app, words);
+  std::ranges::reverse(words);  // CLI11 takes the words from the end.
   try {
-    app.parse(argc, argv);
+    app.parse(words);
   } catch (const CLI::ParseError& e) {
     return app.exit(e) == 0 ? 0 : 2;
   }

@@ -12,6 +12,7 @@
 #include "actors/config/configuration_value.hpp"
 #include "actors/config/key.hpp"
 #include "actors/config/mirror_config.hpp"
+#include "base/did_you_mean.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "cluster/members/members_record.hpp"
@@ -21,30 +22,6 @@ namespace troupe {
 namespace {
 
 using dictionary = caf::config_value::dictionary;
-
-/// Letters to change, add or drop to make b of a: for "did you mean".
-std::size_t distance(const std::string& a, const std::string& b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  for (std::size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    std::size_t diagonal = std::exchange(row[0], i);
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t changed = diagonal + (a[i - 1] != b[j - 1]);
-      diagonal = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, changed});
-    }
-  }
-  return row[b.size()];
-}
-
-std::string did_you_mean(const std::string& word, const std::set<std::string>& known) {
-  const std::string* best = nullptr;
-  auto bound = 2 + word.size() / 3;
-  for (const auto& one : known) {
-    if (auto d = distance(word, one); d < bound) best = &one, bound = d;
-  }
-  return best != nullptr ? "; did you mean '" + *best + "'?" : "";
-}
 
 std::string of_caf(caf::string_view s) { return {s.begin(), s.end()}; }
 

@@ -41,8 +41,23 @@ class CommandLine(harness.CommandTest):
     def test_an_unknown_subcommand_is_named(self):
         self.assert_refused(harness.run("upp"), "'upp'", "cli, status, why, top")
 
+    def test_a_mistyped_subcommand_gets_a_suggestion(self):
+        self.assert_refused(harness.run("stauts"), "did you mean 'status'?")
+        self.assert_refused(harness.run("member", "lsit"), "`troupe member --help`", "did you mean 'list'?")
+
+    def test_help_is_also_a_subcommand(self):
+        for command in ([], ["restore"], ["member", "add"], ["cli"]):
+            self.assertEqual(harness.run("help", *command), (0, harness.run(*command, "--help")[1], ""))
+        self.assert_refused(harness.run("help", "restor"), "did you mean 'restore'?")
+
     def test_an_unknown_option_is_named(self):
         self.assert_refused(harness.run("up", f"--dir={self.dir}/e", "--nodez=3"), "--nodez=3")
+
+    def test_the_shell_says_where_its_own_options_belong(self):
+        server = "--server=127.0.0.1:%d" % harness.free_ports(1)
+        code, _, err = harness.run("cli", server, "get", "/a", server)
+        self.assertEqual(code, 1)
+        self.assertIn("belong before the command", err)
 
     def test_a_missing_option_is_named(self):
         for name in ("up", "down"):

@@ -27,6 +27,13 @@ bool is_number(const std::string& text) {
   return text.size() > 1 && std::all_of(text.begin() + 1, text.end(), [](unsigned char c) { return std::isdigit(c); });
 }
 
+command_error unrecognized_option(const std::string& word) {
+  std::string advice = "Put -- before data that begins with -";
+  if (word.starts_with("--") || word == "-server")
+    advice = "Options of troupe cli, such as --server, belong before the command. " + advice;
+  return command_error("Unrecognized option: " + word, advice);
+}
+
 }  // namespace
 
 std::vector<piece> split(std::string_view line) {
@@ -105,8 +112,7 @@ arguments::arguments(const words& command, std::string_view options) {
     const bool last_has_value =
         at < name.size() && at + 1 < name.size() && takes_value(options, name.substr(at, 1)) == true;
     if (at < name.size() && !last_has_value) {
-      if (!is_number(word))
-        throw command_error("Unrecognized option: " + word, "Put -- before data that begins with -");
+      if (!is_number(word)) throw unrecognized_option(word);
       given_.push_back(word);
       continue;
     }
