@@ -62,7 +62,14 @@ std::size_t end_of_quoted(std::string_view line, std::size_t at) {
 
 bool in_word(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.'; }
 
+/// More than five digits would overflow CAF's nanoseconds.
+bool is_number_of_days(std::string_view word) {
+  return word.size() >= 2 && word.size() <= 6 && word.ends_with('d') &&
+         word.find_first_not_of("0123456789") == word.size() - 1;
+}
+
 std::string plain_word(std::string_view word) {
+  if (is_number_of_days(word)) return std::to_string(24 * std::stoi(std::string(word))) + "h";
   const auto small = lower_case(word);
   return small == "true" || small == "false" ? small : std::string(word);
 }

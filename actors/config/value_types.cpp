@@ -28,7 +28,7 @@ problem duration::parse(const caf::config_value& value, std::int64_t& ms) const 
   if (span == nullptr || span->count() % ns_per_ms != 0 || span->count() < low_ms * ns_per_ms ||
       span->count() > high_ms * ns_per_ms) {
     return "a duration in whole milliseconds from " + print_for_manual(low_ms) + " to " + print_for_manual(high_ms) +
-           ", such as 500ms or 2s";
+           ", without quotes and with the unit ms, s, min, h or d";
   }
   ms = span->count() / ns_per_ms;
   return {};

@@ -132,6 +132,14 @@ TEST_CASE("an unknown key is refused with its line and the key that was probably
   CHECK(contains(e, "did you mean 'tick'?"));
 }
 
+TEST_CASE("a duration may be given in days") {
+  const auto result = parse("[troupe]\ndata-dir = \"7d\"\nbackup = {to = \"/backups\", keep-for = 7d}\n");
+  REQUIRE(result.errors.empty());
+  CHECK(result.config.backup.keep_for_ms == 604'800'000);
+  CHECK(result.config.data_dir.filename() == "7d");
+  CHECK(contains(complaint("backup = {to = \"/backups\", keep-for = \"7d\"}"), "without quotes"));
+}
+
 TEST_CASE("a value of the wrong type is refused whatever the type of the key") {
   CHECK(contains(complaint("id = \"one\""), "'id' must be a whole number from 1 to 255 (found \"one\")"));
   CHECK(contains(complaint("id = 256"), "from 1 to 255"));
