@@ -94,14 +94,6 @@ operations::surveyed_ensemble survey_configured_node(const ensemble_options& opt
   return operations::status_survey(access).of_node(config.ensemble, members, node);
 }
 
-ensemble_options or_local_node(ensemble_options options) {
-  if (options.is_named()) return options;
-  auto local = local_node_source();
-  local.settings.insert(local.settings.end(), options.node.settings.begin(), options.node.settings.end());
-  options.node = std::move(local);
-  return options;
-}
-
 std::vector<http_port> named_http_ports(const ensemble_options& options) {
   std::vector<http_port> ports;
   const auto add = [&](const std::string& name, const node_config& config, const std::filesystem::path& file) {
@@ -119,6 +111,15 @@ std::vector<http_port> named_http_ports(const ensemble_options& options) {
 
 }  // namespace
 
+ensemble_options or_local_node(ensemble_options options) {
+  if (options.is_named()) return options;
+  auto local = local_node_source();
+  local.settings.insert(local.settings.end(), options.node.settings.begin(), options.node.settings.end());
+  options.node = std::move(local);
+  if (!options.is_named()) options.servers = "127.0.0.1:2181";
+  return options;
+}
+
 std::vector<endpoint> parse_servers(const std::string& servers) {
   std::vector<endpoint> addresses;
   std::istringstream list(servers.substr(0, servers.find('/')));  // a connect string may end in a chroot
@@ -131,8 +132,7 @@ std::vector<endpoint> parse_servers(const std::string& servers) {
 }
 
 operations::surveyed_ensemble survey_ensemble(const ensemble_options& given) {
-  auto options = or_local_node(given);
-  if (!options.is_named()) options.servers = "127.0.0.1:2181";
+  const auto options = or_local_node(given);
   if (options.servers.empty())
     return options.directory.empty() ? survey_configured_node(options) : survey_directory(options);
   require_ca_for_certificate(options.tls);
@@ -158,10 +158,6 @@ std::vector<http_port> find_http_ports(const ensemble_options& options, const st
     if (!where) throw usage_error("--node=" + text + " is not HOST:PORT, the HTTP port of a node");
     found.push_back({*where, tls});
   }
-  if (found.empty())
-    throw usage_error(
-        "no node was specified: use --server=HOST:PORT, --config-file=FILE, --zoo-cfg=FILE, --dir=DIR of `troupe up`, "
-        "or --node=HOST:PORT");
   for (auto& port : found) {
     port.authorities = options.tls.authorities;
     port.certificate = options.tls.certificate;

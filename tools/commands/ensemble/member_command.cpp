@@ -328,7 +328,7 @@ int check_joining_node(const member_options& o) {
 }
 
 int list_members(const member_options& o) {
-  client of(o.where.connection());
+  client of(or_local_node(o.where).connection());
   print_members(members_of(of));
   return std::cout.flush() ? 0 : 1;
 }

@@ -1,0 +1,31 @@
+"""Commands without options ask the default client port, so this test runs in a separate network namespace."""
+
+import ctypes
+import os
+import subprocess
+
+import harness
+
+CLONE_NEWNET = 0x40000000
+
+
+class DefaultEnsemble(harness.CommandTest):
+    def test_commands_that_only_read_find_the_ensemble_of_troupe_up(self):
+        os.environ["PATH"] += ":/usr/sbin"
+        os.environ["TROUPE_OPTIONS"] = ""
+        if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0 or subprocess.call("ip link set lo up".split()) != 0:
+            self.skipTest("no right to a network of one's own")
+        self.assertIn("no node answers at 127.0.0.1:2181", harness.run("why")[2])
+
+        place = f"--dir={self.dir}/ensemble"
+        self.addCleanup(harness.run, "down", place)
+        self.assertEqual(harness.run("up", place, "--nodes=1", "--set=ballast=false")[0], 0)
+        for command, text in (("status", "standalone"), ("why", "node 1"), ("top", "REQUESTS/S"), ("member list", "127.0.0.1")):
+            code, out, err = harness.run(*command.split())
+            self.assertEqual(code, 0, err)
+            self.assertIn(text, out)
+        self.assert_refused(harness.run("member", "remove", "1"), "no ensemble was specified")
+
+
+if __name__ == "__main__":
+    harness.main()
