@@ -8,9 +8,12 @@ from layout import PACKAGING, normalized
 from system import System, output
 
 USER = 10001
+# A new named volume gets the owner and the mode of the directory at which it is mounted.
 WRITABLE = ["var/lib/troupe", "data", "datalog", "conf"]
-# BusyBox's mountpoint misses bind mounts, and its nc lacks options that health checks use.
-PROGRAMS = {"bash": "bash", "busybox": "busybox", "mountpoint": "mountpoint", "nc": "nc.openbsd"}
+# As in Bitnami's and Confluent's images, the group root may write too. An engine gives that group to a user such as "1001".
+GROUP_WRITABLE = ["bitnami", "bitnami/zookeeper", "bitnami/zookeeper/data", "var/lib/zookeeper", "var/lib/zookeeper/data"]
+# BusyBox's nc lacks options that health checks use.
+PROGRAMS = {"bash": "bash", "busybox": "busybox", "nc": "nc.openbsd"}
 FILES = {
     "etc/passwd": f"root:x:0:0::/:/bin/sh\ntroupe:x:{USER}:{USER}::/var/lib/troupe:/bin/false\n",
     "etc/group": f"root:x:0:\ntroupe:x:{USER}:\n",
@@ -31,7 +34,7 @@ LINKS = {
 def complete_root(root: Path, system: System) -> None:
     """`root` has the bundle in /opt/troupe."""
     scripts = "usr/share/troupe/container"
-    for directory in *WRITABLE, scripts, "usr/bin", "usr/local/bin", "etc/troupe", "etc/ssl/certs", "tmp":
+    for directory in *WRITABLE, *GROUP_WRITABLE, scripts, "usr/bin", "usr/local/bin", "etc/troupe", "etc/ssl/certs", "tmp":
         (root / directory).mkdir(parents=True)
     for name, text in FILES.items():
         (root / name).write_text(text)
@@ -53,6 +56,9 @@ def with_permissions(entry: tarfile.TarInfo) -> tarfile.TarInfo:
     entry = normalized(entry)
     if entry.name.removeprefix("./") in WRITABLE:
         entry.uid = entry.gid = USER
+    if entry.name.removeprefix("./") in GROUP_WRITABLE:
+        entry.uid = USER
+        entry.mode = 0o775
     if entry.name == "./tmp":
         entry.mode = 0o1777
     return entry

@@ -44,7 +44,9 @@ class Containers(unittest.TestCase):
         self.assertEqual(entry, ["/usr/share/troupe/container/entrypoint"])
         stand_in = self.configuration.with_name("troupe")
         stand_in.symlink_to("/bin/echo")
-        started = run(SOURCE / "packaging/container/entrypoint", "--set=id=2",
+        # The machine that runs the test may have a file of its own mounted there.
+        script = (SOURCE / "packaging/container/entrypoint").read_text().replace("/proc/self/mountinfo", "/dev/null")
+        started = run("bash", "-c", script, "entrypoint", "--set=id=2",
                       env={"PATH": "%s:%s" % (stand_in.parent, os.environ["PATH"]), "ZOO_SERVICE_PORT": "2181"})
         self.assertEqual(started.split(), ["node", "--config-file=/etc/troupe/node.conf", "--set=id=2"])
         holds = values(run(TROUPE, "node", "--config-file=%s" % self.configuration, "--print-config"))

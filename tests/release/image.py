@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import signal
 import subprocess
 import unittest
@@ -18,6 +19,7 @@ class LoadedImage:
         archive = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar")
         self.id = run(*self.buildah, "pull", "--quiet", f"docker-archive:{archive}").strip()
         self.config = json.loads(run(*self.buildah, "inspect", "--type=image", self.id))["Docker"]["config"]
+        self.files = pathlib.Path(run(*self.buildah, "mount", self.create()).strip())
 
     def create(self):
         return run(*self.buildah, "from", "--pull-never", self.id).strip()
@@ -28,17 +30,44 @@ class Image(unittest.TestCase):
     def setUpClass(cls):
         cls.image = LoadedImage()
 
-    def start(self, volume, **variables):
-        """Returns the beginning of a command in the same container."""
+    def new_volume(self, path):
+        """As an engine makes it: a copy of the image's directory, or else empty and root's."""
         data = artifacts.scratch()
-        os.chown(data, 10001, 10001)
-        inside = [*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:{volume}",
+        directory = self.image.files / path.lstrip("/")
+        if directory.exists():
+            run("cp", "--archive", f"{directory}/.", data)
+        return data
+
+    def start(self, volume, *options, data=None, arguments=(), **variables):
+        """Returns the beginning of a command in the same container."""
+        data = data or self.new_volume(volume)
+        inside = [*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:{volume}", *options,
                   *(f"--env={name}={value}" for name, value in variables.items()), self.image.create(), "--"]
-        container = subprocess.Popen([*inside, *self.image.config["Entrypoint"]], stdin=subprocess.DEVNULL)
-        self.addCleanup(container.wait)
-        self.addCleanup(container.terminate)
+        self.container = subprocess.Popen([*inside, *self.image.config["Entrypoint"], *arguments], stdin=subprocess.DEVNULL)
+        self.addCleanup(self.container.wait)
+        self.addCleanup(self.container.terminate)
         harness.wait_until(lambda: list(data.rglob("identity")), "the node has its data in the volume")
         return inside
+
+    def test_the_next_container_has_the_data_of_a_new_volume(self):
+        for volume, user, port, variables in (("/bitnami", "1001:0", 2181, {"ALLOW_ANONYMOUS_LOGIN": "yes"}),
+                                              ("/var/lib/zookeeper/data", "10001:10001", 2131, {"ZOOKEEPER_CLIENT_PORT": 2131})):
+            data = self.new_volume(volume)
+            for command in "create /a kept; get /a", "get /a":
+                inside = self.start(volume, f"--user={user}", data=data, **variables)
+                harness.wait_until(lambda: harness.mode_of(("127.0.0.1", port)), "the node serves")
+                self.assertIn("Mode:", run(*inside, *self.image.config["Healthcheck"]["Test"][1:]))
+                self.assertIn("kept", run(*inside, "troupe", "cli", "-server", f"127.0.0.1:{port}", command))
+                self.container.terminate()
+                self.container.wait()
+                harness.wait_until(lambda: not harness.mode_of(("127.0.0.1", port)), "the node has stopped")
+
+    def test_it_does_not_start_empty_beside_data_in_any_volume(self):
+        data = artifacts.scratch()
+        (data / "data/version-2").mkdir(parents=True)
+        done = subprocess.run([*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:/srv/old zoo:ro", self.image.create(),
+                               "--", *self.image.config["Entrypoint"], "--print-config"], capture_output=True, text=True)
+        self.assertIn("/srv/old zoo/data has data of ZooKeeper", done.stderr)
 
     def test_a_command_that_waits_as_process_1_stops_at_sigterm(self):
         config = artifacts.scratch() / "node.conf"
@@ -76,7 +105,7 @@ class Image(unittest.TestCase):
     def test_the_variables_of_bitnami_make_an_ensemble(self):
         servers = ",".join(f"127.0.0.1:{2820 + n}:{3820 + n}" for n in (1, 2, 3))
         self.check([self.start("/bitnami/zookeeper", ZOO_SERVER_ID=n, ZOO_SERVERS=servers, ZOO_PORT_NUMBER=2120 + n,
-                               ZOO_DATA_DIR="/bitnami/zookeeper/data", ALLOW_ANONYMOUS_LOGIN="yes", ZOO_ADMINSERVER_ENABLED="false")
+                               ALLOW_ANONYMOUS_LOGIN="yes", ZOO_ADMINSERVER_ENABLED="false")
                     for n in (1, 2, 3)], [2121, 2122, 2123])
 
 

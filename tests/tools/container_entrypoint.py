@@ -1,25 +1,68 @@
-"""The entry point of the image, run as a process with the variables of ZooKeeper's official image."""
+"""The entry point of the image, run as a process with the variables and volumes of ZooKeeper's images.
+
+The test's directory stands for the container's root, and a file for its table of mounts. tests/release/image.py has real mounts."""
 import os
 import pathlib
 import re
+import shutil
 import struct
 import subprocess
 
 import harness
 from zookeeper_node import ZooCfgTest
 
-ENTRYPOINT = harness.SOURCE / "packaging/container/entrypoint"
+SCRIPT = (harness.SOURCE / "packaging/container/entrypoint").read_text()
+IMAGE_PATH = re.compile(r"(?<![\w/*}])/((var/lib|etc/troupe|bitnami|data|datalog|conf|proc)\b|dev/\*)")
+OWN, BITNAMI, CONFLUENT = "var/lib/troupe", "bitnami/zookeeper/data", "var/lib/zookeeper/data"
 
 
 class EntryPoint(ZooCfgTest):
-    def variables(self, server=1, **more):
-        return {"PATH": f"{pathlib.Path(harness.EXECUTABLE).parent}:{os.environ['PATH']}", "ZOO_CONF_DIR": str(self.dir / "conf"),
-                "ZOO_DATA_DIR": str(self.dir / f"data-{server}"), "ZOO_ADMINSERVER_ENABLED": "false", **more}
+    def setUp(self):
+        super().setUp()
+        self.dir = self.dir.resolve()
+        for directory in "proc/self", "etc/troupe", "conf":
+            (self.dir / directory).mkdir(parents=True)
+        self.write(f'[troupe]\ndata-dir = "{self.dir / OWN}"\n', "etc/troupe/node.conf")
+        self.entrypoint = self.write(IMAGE_PATH.sub(rf"{self.dir}/\1", SCRIPT), "entrypoint")
+        self.entrypoint.chmod(0o755)
+        (self.dir / "zkServer.sh").symlink_to(self.entrypoint)
+        self.mount()
 
-    def printed(self, variables):
-        done = subprocess.run([ENTRYPOINT, "--print-config"], env=variables, capture_output=True, text=True)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
-        return done.stdout.splitlines()
+    def mount(self, *points):
+        """Replaces all mounts, except the image's own volume."""
+        lines = ["1 0 0:1 / / rw - overlay overlay rw\n"]
+        for point in OWN, *points:
+            (self.dir / point).mkdir(parents=True, exist_ok=True)
+            escaped = str(self.dir / point).replace(" ", r"\040")
+            lines.append(f"2 1 8:1 /volume {escaped} rw,relatime master:1 - ext4 disk rw\n")
+        self.write("".join(lines), "proc/self/mountinfo")
+
+    def touch(self, *files):
+        for file in files:
+            (self.dir / file).parent.mkdir(parents=True, exist_ok=True)
+            self.write("", file)
+
+    def environment(self, **more):
+        return {"PATH": f"{pathlib.Path(harness.EXECUTABLE).parent}:{os.environ['PATH']}", **more}
+
+    def variables(self, server=1, **more):
+        return self.environment(ZOO_DATA_DIR=str(self.dir / OWN / f"data-{server}"), ZOO_ADMINSERVER_ENABLED="false", **more)
+
+    def dry_run(self, *arguments, **variables):
+        done = subprocess.run([self.entrypoint, "--print-config", *arguments], env=self.environment(**variables), capture_output=True,
+                              text=True, stdin=subprocess.DEVNULL)
+        return done.returncode, done.stdout, done.stderr
+
+    def printed(self, variables, *arguments):
+        code, out, err = self.dry_run(*arguments, **variables)
+        self.assertEqual((code, err), (0, ""))
+        return out.splitlines()
+
+    def data_dir(self, *arguments, **variables):
+        """Returns the node's directory, and the warnings."""
+        code, out, err = self.dry_run(*arguments, **variables)
+        self.assertEqual(code, 0, err)
+        return re.search(f'(?m)^data-dir = "{self.dir}/(.*)"$', out)[1], err.replace(str(self.dir), "")
 
     def test_the_variables_become_the_configuration(self):
         lines = self.printed(self.variables(ZOO_TICK_TIME="1000", ZOO_4LW_COMMANDS_WHITELIST="*", JVMFLAGS="-Xmx1g -Djute.maxbuffer=2097152",
@@ -29,38 +72,122 @@ class EntryPoint(ZooCfgTest):
             self.assertIn(line, lines)
 
     def test_a_protection_that_is_asked_for_in_bitnamis_way_stops_the_start(self):
-        done = subprocess.run([ENTRYPOINT, "--print-config"], env=self.variables(ZOO_ENABLE_AUTH="yes"), capture_output=True, text=True)
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("ZOO_ENABLE_AUTH=yes", done.stderr)
+        self.assert_refused(self.dry_run(**self.variables(ZOO_ENABLE_AUTH="yes")), "ZOO_ENABLE_AUTH=yes")
         self.printed(self.variables(ZOO_ENABLE_AUTH="no"))
 
-    def run_with_own_volume(self, **more):
-        """Without ZOO_DATA_DIR, and with the image's paths moved into the test's directory."""
-        script = ENTRYPOINT.read_text().replace("/var/lib/troupe", f"{self.dir}/volume").replace("/etc/troupe", str(self.dir))
-        script = re.sub(r"(?<!zookeeper)/data\b", f"{self.dir}/data", script).replace("/bitnami", f"{self.dir}/bitnami")
-        self.write('[troupe]\ndata-dir = "volume"\n', "node.conf")
-        done = subprocess.run(["bash", "-c", script, "entrypoint", "--print-config"], capture_output=True, text=True,
-                              stdin=subprocess.DEVNULL, env=self.variables(ZOO_DATA_DIR="", ZOO_ADMINSERVER_ENABLED="", **more))
-        return done.returncode, done.stdout, done.stderr
-
     def test_removing_the_last_variable_does_not_leave_the_data_behind(self):
-        self.assertEqual(self.run_with_own_volume()[0], 0)
-        (self.dir / "volume/troupe").mkdir(parents=True)
-        self.write("", "volume/troupe/identity")
-        self.assertIn(f'data-dir = "{self.dir}/volume/troupe"', self.run_with_own_volume(JVMFLAGS="-Xmx1g")[1])
-        self.assert_refused(self.run_with_own_volume(), "volume/troupe has the data of an earlier start")
+        self.assertEqual(self.data_dir(), (OWN, ""))
+        self.touch(f"{OWN}/troupe/identity")
+        self.assertEqual(self.data_dir(JVMFLAGS="-Xmx1g"), (f"{OWN}/troupe", ""))
+        self.assert_refused(self.dry_run(), f"{OWN}/troupe has the data of an earlier start")
+
+    def test_the_data_goes_to_a_new_volume_of_any_image(self):
+        for point, directory in (("data", "data"), ("bitnami", BITNAMI), ("bitnami/zookeeper", BITNAMI), (CONFLUENT, CONFLUENT),
+                                 ("var/lib/zookeeper", CONFLUENT)):
+            self.mount(point)
+            for variables in {}, {"JVMFLAGS": "-Xmx1g"}:
+                self.assertEqual(self.data_dir(**variables), (f"{directory}/troupe", ""))
+
+    def test_a_directory_with_data_comes_before_an_empty_volume(self):
+        self.mount("data", CONFLUENT)
+        self.touch(f"{CONFLUENT}/troupe/identity")
+        self.assertEqual(self.data_dir()[0], f"{CONFLUENT}/troupe")
+
+    def test_data_that_an_earlier_release_kept_outside_the_volume_stays_in_use_with_a_warning(self):
+        self.mount("bitnami")
+        self.touch(f"{BITNAMI}/version-2/snapshot.0")
+        for directory, variables in (f"{OWN}/troupe", {"JVMFLAGS": "-Xmx1g"}), (OWN, {"ZOOKEEPER_CLIENT_PORT": "2182"}):
+            self.touch(f"{directory}/identity")
+            found, warnings = self.data_dir(**variables)
+            self.assertEqual(found, directory)
+            self.assertIn("the volume at /bitnami is not used", warnings)
+            (self.dir / directory / "identity").unlink()
+        self.assertIn("ZOOKEEPER_CLIENT_PORT is ignored", warnings)
+
+    def test_an_empty_volume_that_nothing_uses_is_reported(self):
+        self.mount("opt/zoo keeper/data", "secrets", "backups")
+        self.touch("secrets/jaas.conf")
+        directory, warnings = self.data_dir(f'--set=backup={{to = "{self.dir}/backups"}}')
+        self.assertEqual((directory, re.findall("the volume at (.*) is not used", warnings)), (OWN, ["/opt/zoo keeper/data"]))
+
+    def test_data_outside_every_volume_and_a_zoo_cfg_that_is_not_read_are_reported(self):
+        self.mount("opt/conf")
+        self.touch("opt/conf/zoo.cfg")
+        self.write(f"dataDir={self.dir}/elsewhere\nclientPort=2182\n", "conf/zoo.cfg")
+        warnings = self.data_dir()[1]
+        self.assertIn("/elsewhere/troupe is not on a volume", warnings)
+        self.assertIn("/opt/conf/zoo.cfg is ignored", warnings)
+
+    def test_no_empty_tree_is_served_beside_data_in_any_mount(self):
+        named = {"ZOO_DATA_DIR": str(self.dir / OWN / "named")}
+        for file, text in (("zoo/data/version-2/log.1", "zoo/data has data of ZooKeeper"), ("troupe/identity", "troupe has the data of"),
+                           ("identity", "srv has the data of")):
+            self.touch(f"srv/{file}")
+            for mounts, variables in ((), {}), ((), {"JVMFLAGS": "-Xmx1g"}), ((), named), (("data",), {}), (("etc/troupe",), {}):
+                self.mount("srv", *mounts)
+                self.assert_refused(self.dry_run(**variables), text)
+            self.data_dir(TROUPE_IGNORE_MOUNTED_DATA="true")
+            shutil.rmtree(self.dir / "srv")
+        self.touch(f"{BITNAMI}/version-2/log.1")
+        self.mount("bitnami")
+        self.assert_refused(self.dry_run(ZOO_DATA_DIR=str(self.dir / "bitnami")), "zookeeper/data has data")
+
+    def test_a_member_on_zookeepers_volume_waits_for_the_member_that_has_the_import(self):
+        self.mount("bitnami")
+        self.touch(f"{BITNAMI}/version-2/log.1")
+        _, out, err = self.dry_run(ZOO_SERVERS="127.0.0.1:1:2,127.0.0.1:3:4")
+        self.assertIn("auto-bootstrap = false", out.splitlines(), err)
+        self.assertIn("it waits for a member", err)
+
+    def test_nodes_that_name_their_directories_may_share_a_volume(self):
+        self.touch(f"{OWN}/data-1/troupe/identity")
+        self.printed(self.variables(2))
+
+    def test_zoo_port_is_the_client_port_unless_the_server_list_has_one(self):
+        lines = "server.1=127.0.0.1:1:2 server.2=127.0.0.1:3:4"
+        for variables in {}, {"ZOO_SERVERS": lines}:
+            self.assertIn("client-port = 2182", self.printed({"ZOO_PORT": "2182", **variables}))
+        self.assertIn("client-port = 2181", self.printed({"ZOO_PORT": "tcp://127.0.0.1:2182", "ZOO_SERVERS": lines}))
+        self.assertIn("ZOO_PORT is ignored", self.dry_run(ZOO_PORT="2182", ZOO_SERVERS="server.1=127.0.0.1:1:2;2183")[2])
+
+    def test_confluents_variables_become_the_configuration(self):
+        lines = self.printed({"ZOOKEEPER_CLIENT_PORT": "32181", "ZOOKEEPER_MAX_CLIENT_CNXNS": "7", "KAFKA_OPTS": "-Dzookeeper.skipACL=yes",
+                              "ZOOKEEPER_4LW_COMMANDS_WHITELIST": "ruok, srvr", "ZOOKEEPER_ADMIN_ENABLE_SERVER": "false",
+                              "ZOOKEEPER_SERVER_ID": "1"})
+        for line in ("client-port = 32181", "max-client-connections = 7", "skip-acl = true", 'four-letter-words = ["ruok", "srvr"]',
+                     "http-port = 0", "tick = 3s"):
+            self.assertIn(line, lines)
+
+    def test_confluents_tls_port_gets_no_plain_port_beside_it(self):
+        lines = self.printed({"ZOOKEEPER_SECURE_CLIENT_PORT": "2182", "ZOOKEEPER_SSL_KEYSTORE_LOCATION": "/zoo.jks",
+                              "ZOOKEEPER_SSL_CLIENT_AUTH": "none"})
+        for line in "client-port = 0", "secure-client-port = 2182", 'tls-certificate = "/zoo.jks"':
+            self.assertIn(line, lines)
+
+    def test_confluents_server_list_makes_one_ensemble(self):
+        base = harness.free_ports(2)
+        servers = ";".join(f"127.0.0.1:{base + 500 + i}:{base + 1000 + i}" for i in (0, 1))
+        nodes = [self.launch([self.entrypoint], self.variables(i, ZOOKEEPER_SERVER_ID=str(i), ZOOKEEPER_SERVERS=servers,
+                                                               ZOOKEEPER_CLIENT_PORT=str(base + i - 1),
+                                                               ZOOKEEPER_CLIENT_PORT_ADDRESS="127.0.0.1")) for i in (1, 2)]
+        for i, node in enumerate(nodes):
+            self.wait_until_serving(node, base + i)
+        self.client(base).create("/shared")
+        self.assertIn("/shared", harness.tree_through(self.client(base + 1)))
 
     def test_an_ensemble_of_confluents_image_does_not_become_standalone_nodes(self):
-        for more in {}, {"JVMFLAGS": "-Xmx1g"}:
-            self.assert_refused(self.run_with_own_volume(ZOOKEEPER_SERVER_ID="1", ZOOKEEPER_SERVERS="a:2888:3888;b:2888:3888", **more),
-                                "replace them with ZOO_MY_ID and ZOO_SERVERS")
+        servers = {"ZOOKEEPER_SERVERS": "a:2888:3888;b:2888:3888"}
+        self.assert_refused(self.dry_run(**servers), "ZOOKEEPER_SERVER_ID is missing")
+        self.assert_refused(self.dry_run(ZOOKEEPER_SERVER_ID="1", ZOO_MY_ID="1", **servers), "ZOO_MY_ID is set")
+        self.touch(f"{OWN}/identity")
+        self.assert_refused(self.dry_run(ZOOKEEPER_SERVER_ID="1", **servers), "has the data of a standalone node")
 
     def test_bitnamis_server_list_makes_one_ensemble(self):
         base = harness.free_ports(2)
         servers = ",".join(f"127.0.0.1:{base + 500 + i}:{base + 1000 + i}" for i in (0, 1))
         local = "clientPortAddress=127.0.0.1"
         ports = {"ZOO_PORT_NUMBER": str(base), "ZOO_CFG_EXTRA": local}, {"ZOO_CFG_EXTRA": f"{local} clientPort={base + 1}"}
-        nodes = [self.launch([ENTRYPOINT], self.variables(i, ZOO_SERVER_ID=str(i), ZOO_SERVERS=servers, **ports[i - 1])) for i in (1, 2)]
+        nodes = [self.launch([self.entrypoint], self.variables(i, ZOO_SERVER_ID=str(i), ZOO_SERVERS=servers, **ports[i - 1])) for i in (1, 2)]
         for i, node in enumerate(nodes):
             self.wait_until_serving(node, base + i)
         self.client(base).create("/shared")
@@ -69,72 +196,64 @@ class EntryPoint(ZooCfgTest):
     def test_bitnamis_server_list_may_have_ids_and_roles(self):
         lines = self.printed(self.variables(ZOO_SERVER_ID="7", ZOO_SERVERS="127.0.0.1:1:2::7; [::1]:3:4::9 127.0.0.1:5:6:observer::4"))
         self.assertIn("id = 7", lines)
-        self.assertIn("server.9=[::1]:3:4\nserver.4=127.0.0.1:5:6:observer\n", (self.dir / "data-1/troupe-zoo.cfg").read_text())
+        text = (self.dir / OWN / "data-1/troupe-zoo.cfg").read_text()
+        self.assertIn("server.4=127.0.0.1:5:6:observer\nserver.7=127.0.0.1:1:2\nserver.9=[::1]:3:4\n", text)
 
     def test_bitnamis_id_without_a_server_list_leaves_a_standalone_node(self):
-        code, out, err = self.run_with_own_volume(ZOO_SERVER_ID="5", JVMFLAGS="-Xmx1g")
+        code, out, err = self.dry_run(ZOO_SERVER_ID="5", JVMFLAGS="-Xmx1g")
         self.assertEqual(code, 0, err)
         self.assertIn("id = 1", out.splitlines())
 
     def test_a_stale_myid_does_not_make_each_of_bitnamis_servers_the_first(self):
-        (self.dir / "volume").mkdir()
-        self.write("1\n", "volume/myid")
-        self.assert_refused(self.run_with_own_volume(ZOO_SERVER_ID="2", ZOO_SERVERS="127.0.0.1:1:2,127.0.0.1:3:4"), "myid has another id")
-
-    def test_no_empty_tree_is_served_beside_the_data_in_bitnamis_volume(self):
-        (self.dir / "bitnami/zookeeper/data/version-2").mkdir(parents=True)
-        for more in {}, {"ZOO_SERVERS": "127.0.0.1:1:2,127.0.0.1:3:4"}:
-            self.assert_refused(self.run_with_own_volume(**more), "zookeeper/data has data")
-        self.write("", "volume/identity")
-        self.assertEqual(self.run_with_own_volume()[0], 0)
+        self.write("1\n", f"{OWN}/myid")
+        self.assert_refused(self.dry_run(ZOO_SERVER_ID="2", ZOO_SERVERS="127.0.0.1:1:2,127.0.0.1:3:4"), "myid has another id")
 
     def test_a_malformed_server_list_stops_the_start(self):
         for servers in "a,b", "a:1:2::2,b:1:2", "server.1=a:1:2;2181 b:1:2", '"server.1=a:1:2;2181', "server1=a:1:2 server2=b:1:2":
-            self.assert_refused(self.run_with_own_volume(ZOO_SERVERS=servers), "ZOO_SERVERS has")
+            self.assert_refused(self.dry_run(ZOO_SERVERS=servers), "ZOO_SERVERS has")
 
-    def test_no_variable_for_servers_authentication_or_tls_is_ignored_silently(self):
-        refused = "ZOO_SERVERS_FILE", "ZOO_ENABLE_AUTH_FILE", "ZOOKEEPER_SERVER_2", "ZOOKEEPER_SECURE_CLIENT_PORT", "ZOO_CFG_sslQuorum"
-        reported = "ZOO_SERVER_PASSWORDS", "ZOO_TLS_CLIENT_AUTH", "ZK_SERVERS", "ZOOKEEPER_AUTH_PROVIDER_1", "ALLOW_ANONYMOUS_LOGIN"
+    def test_no_variable_is_ignored_silently(self):
+        refused = "ZOO_SERVERS_FILE", "ZOO_ENABLE_AUTH_FILE", "ZOOKEEPER_SERVER_2", "ZOOKEEPER_SSL_QUORUM", "ZOO_CFG_sslQuorum"
+        reported = ("ZOO_SERVER_PASSWORDS", "ZOO_TLS_CLIENT_AUTH", "ZK_SERVERS", "ZOOKEEPER_AUTH_PROVIDER_1", "ALLOW_ANONYMOUS_LOGIN",
+                    "ZOO_SNAPCOUNT", "KAFKA_JMX_PORT")
         for more in {}, {"JVMFLAGS": "-Xmx1g"}:
             for name in refused + reported:
-                code, _, err = self.run_with_own_volume(**{name: "hunter2"}, **more)
+                code, _, err = self.dry_run(**{name: "hunter2"}, **more)
                 self.assertEqual(code, 2 if name in refused else 0, err)
                 self.assertIn(name, err)
                 self.assertNotIn("hunter2", err)
-        self.assertIn("KAFKA_OPTS is ignored", self.run_with_own_volume(KAFKA_OPTS="-Djava.security.auth.login.config=jaas")[2])
+        self.assert_refused(self.dry_run(ZOO_MY_ID="1", ZOOKEEPER_SECURE_CLIENT_PORT="2182"), "ZOOKEEPER_SECURE_CLIENT_PORT")
+        self.assertIn("KAFKA_OPTS is ignored", self.dry_run(KAFKA_OPTS="-Djava.security.auth.login.config=jaas")[2])
         self.printed(self.variables(ZOO_SERVICE_PORT_TLS="2281", ZK_CLUSTER_PORT="tcp://127.0.0.1:2181"))
-        (self.dir / "conf").mkdir()
         self.write(f"dataDir={self.dir}/data-1\nclientPort=2182\n", "conf/zoo.cfg")
-        self.assertIn("ZOO_SERVERS is ignored", self.run_with_own_volume(ZOO_SERVERS="a:1:2,b:1:2")[2])
+        self.assertIn("ZOO_SERVERS is ignored", self.dry_run(ZOO_SERVERS="a:1:2,b:1:2")[2])
 
     def test_a_myid_file_that_overrides_the_variable_is_reported(self):
-        self.assertEqual(self.run_with_own_volume(ZOO_MY_ID="1")[::2], (0, ""))
-        self.assertIn("ZOO_MY_ID=2 is ignored", self.run_with_own_volume(ZOO_MY_ID="2")[2])
+        self.assertEqual(self.dry_run(ZOO_MY_ID="1")[::2], (0, ""))
+        self.assertIn("ZOO_MY_ID=2 is ignored", self.dry_run(ZOO_MY_ID="2")[2])
 
     def test_zkserver_status_asks_the_configured_address(self):
         port = harness.free_ports(1)
         variables = self.variables(ZOO_SERVERS=f"server.1=localhost:2888:3888;127.0.0.2:{port}")
-        self.launch([ENTRYPOINT], variables)
+        self.launch([self.entrypoint], variables)
         harness.wait_until(lambda: harness.mode_of(("127.0.0.2", port)), "the node serves")
-        (self.dir / "zkServer.sh").symlink_to(ENTRYPOINT)
         self.assertEqual(subprocess.check_output([self.dir / "zkServer.sh", "status"], env=variables, text=True), "Mode: standalone\n")
 
     def test_a_mounted_zoo_cfg_overrides_the_variables_and_its_java_env_is_run(self):
-        (self.dir / "conf").mkdir()
-        self.write(f"dataDir={self.dir}/data-1\nclientPort=2182\ntickTime=700\n", "conf/zoo.cfg")
+        self.write(f"dataDir={self.dir / OWN}\nclientPort=2182\ntickTime=700\n", "conf/zoo.cfg")
         self.write('SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.skipACL=yes"\n', "conf/java.env")
-        lines = self.printed(self.variables(ZOO_TICK_TIME="1000"))
-        self.assertIn("tick = 700ms", lines)
-        self.assertIn("skip-acl = true", lines)
+        _, out, err = self.dry_run(ZOO_TICK_TIME="1000")
+        self.assertIn("tick = 700ms", out.splitlines())
+        self.assertIn("skip-acl = true", out.splitlines())
+        self.assertRegex(err, r"\Atroupe: ZOO_TICK_TIME is ignored.*\n\Z")
 
     def test_a_compose_file_makes_an_ensemble_whose_status_zkserver_reports(self):
         base = harness.free_ports(2)
         servers = " ".join(f"server.{i + 1}=127.0.0.1:{base + 500 + i}:{base + 1000 + i};127.0.0.1:{base + i}" for i in (0, 1))
         variables = [self.variables(i, ZOO_MY_ID=str(i), ZOO_SERVERS=servers) for i in (1, 2)]
-        nodes = [self.launch([ENTRYPOINT], one) for one in variables]
+        nodes = [self.launch([self.entrypoint], one) for one in variables]
         for i, node in enumerate(nodes):
             self.wait_until_serving(node, base + i)
-        (self.dir / "zkServer.sh").symlink_to(ENTRYPOINT)
 
         def status():
             return subprocess.run([self.dir / "zkServer.sh", "status"], env=variables[1], capture_output=True, text=True)
@@ -144,18 +263,26 @@ class EntryPoint(ZooCfgTest):
         nodes[1].wait()
         self.assertNotEqual(status().returncode, 0)
 
-    def test_a_single_server_imports_the_data_that_zookeeper_left(self):
+    def test_a_single_server_imports_the_data_that_zookeeper_left_in_the_volumes_of_any_image(self):
         node = self.standalone()
         self.assertEqual(self.shell("create", "/old", "kept")[0], 0)
         node.terminate()
         node.wait()
-        self.assertEqual(harness.run("export", f"--data={self.dir}/data-{self.port}/troupe", f"--zookeeper={self.dir}/data-1")[0], 0)
-        variables = self.variables(ZOO_SERVERS=f"server.1=localhost:2888:3888;127.0.0.1:{self.port}", ZOO_DATA_LOG_DIR=str(self.dir / "log"))
-        self.assertEqual(self.launch([ENTRYPOINT], variables).wait(harness.PATIENCE_S), 2)  # its log would be lost
-        (self.dir / "log" / "version-2").mkdir(parents=True)
-        (self.dir / "log" / "version-2" / "log.1").write_bytes(struct.pack(">4siq", b"ZKLG", 2, 0))  # only the header
-        self.wait_until_serving(self.launch([ENTRYPOINT], variables), self.port)
-        self.assertEqual(self.shell("get", "/old"), (0, "kept\n"))
+        variables = self.environment(ZOO_PORT=str(self.port), ZOO_CFG_EXTRA="clientPortAddress=127.0.0.1 admin.enableServer=false")
+        for data, log in ("data", "datalog"), (BITNAMI, BITNAMI), (CONFLUENT, "var/lib/zookeeper/log"):
+            self.mount(data, log)
+            self.assertEqual(harness.run("export", f"--data={self.dir}/data-{self.port}/troupe", f"--zookeeper={self.dir / data}")[0], 0)
+            self.write("5\n", f"{data}/myid")
+            if log != data:
+                self.assert_refused(self.dry_run(**variables), "its transaction log is not in")
+            self.touch(f"{log}/version-2/log.1")
+            (self.dir / log / "version-2/log.1").write_bytes(struct.pack(">4siq", b"ZKLG", 2, 0))  # only the header
+            node = self.launch([self.entrypoint], variables)
+            self.wait_until_serving(node, self.port)
+            self.assertEqual(self.shell("get", "/old"), (0, "kept\n"))
+            node.kill()
+            node.wait()
+            shutil.rmtree(self.dir / data)
 
 
 harness.main()
