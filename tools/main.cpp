@@ -13,6 +13,7 @@
 #include "base/did_you_mean.hpp"
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
+#include "tools/commands/common/host_tls_settings.hpp"
 #include "tools/commands/ensemble/cli_command.hpp"
 #include "tools/commands/manual/manual.hpp"
 
@@ -142,6 +143,11 @@ int main(int argc, char** argv) {
   if (::getpid() == 1) exit_at_stop_signals();
   adopt_former_variable("TROUPE_TLS_CA", "TROUPE_TLS_AUTHORITIES");
   try {
+    // Only a node reports the problems. They may be normal for the host, and would accompany every command.
+    for (const auto& problem : tools::apply_host_tls_settings())
+      if (argc > 1 && std::string_view(argv[1]) == "node")
+        tools::complain(tools::host_openssl_file + (": " + problem) +
+                        ". Correct it, or name another file in OPENSSL_CONF");
     if (const auto code = run_shell(argc, argv)) return *code;
     return parse_and_run(argc, argv);
   } catch (const std::exception& e) {

@@ -42,6 +42,20 @@ class Archive(unittest.TestCase):
                   if version and (self.bundle / "licenses" / package).read_text()}
         self.assertEqual({file.name for file in (self.bundle / "lib").iterdir() if not file.is_symlink()} - listed, set())
 
+    def test_tls_follows_the_hosts_openssl_cnf_as_far_as_the_bundled_openssl_can(self):
+        (self.root / "etc/ssl").mkdir()
+        (self.root / "etc/ssl/openssl.cnf").write_text(artifacts.OPENSSL_CNF)
+        port = harness.free_ports(1)
+        up = f"troupe up --dir=zoo --nodes=1 --base-port={port} --set=client-port-tls=true --set=tls-certificate=/tmp/127.0.0.1.pem"
+        self.assertNotIn("openssl.cnf", self.sh(f"troupe certs --dir=. 127.0.0.1 2>&1; {up}"))
+        self.assertEqual(artifacts.negotiated(port), artifacts.OPENSSL_CNF_RESULT)
+        self.sh("troupe down --dir=zoo")
+        complaints = "troupe node --print-config 2>&1 > /dev/null"
+        self.assertRegex(self.sh(complaints), r"\Atroupe: /etc/ssl/openssl.cnf: SignatureAlgorithms is ignored.*\n\Z")
+        self.assertEqual(self.sh("OPENSSL_CONF=/dev/null " + complaints), "")
+        (self.root / "etc/ssl/openssl.cnf").write_text("[openssl_init]\nno equals sign\n")
+        self.assertRegex(self.sh(complaints), "openssl.cnf: the file is ignored: .* in line 2")
+
     def test_three_nodes_serve_with_tls_and_a_plugin_and_are_restored_from_s3(self):
         s3 = s3_server.start(self)
         files = self.root / "tmp"

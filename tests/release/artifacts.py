@@ -4,6 +4,7 @@ import hashlib
 import os
 import pathlib
 import platform
+import re
 import shutil
 import subprocess
 import sys
@@ -14,12 +15,44 @@ import harness
 BUILD = harness.SOURCE / "build"
 VERSION = harness.run("--version")[1].split()[1]
 MACHINE = platform.machine()
+# In RHEL's manner: strict, with a key, a provider and an algorithm that the bundled OpenSSL does not know.
+OPENSSL_CNF = """
+openssl_conf = openssl_init
+config_diagnostics = 1
+[openssl_init]
+alg_section = evp_properties
+providers = provider_sect
+ssl_conf = ssl_module
+[evp_properties]
+rh-allow-sha1-signatures = no
+[provider_sect]
+missing = missing_sect
+[missing_sect]
+activate = 1
+[ssl_module]
+system_default = crypto_policy
+[crypto_policy]
+SignatureAlgorithms = ECDSA+SHA256:future
+TLS.MinProtocol = TLSv1.2
+DTLS.MinProtocol = DTLSv1.2
+CipherString = @SECLEVEL=2:ECDHE+CHACHA20:!aNULL
+Groups = secp521r1:prime256v1
+"""
+OPENSSL_CNF_RESULT = "ECDHE-ECDSA-CHACHA20-POLY1305", "secp521r1"
 
 
 def run(*command, **options):
-    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=900, **options)
+    options.setdefault("stderr", subprocess.PIPE)
+    done = subprocess.run(list(map(str, command)), stdout=subprocess.PIPE, text=True, timeout=900, **options)
     assert done.returncode == 0, f"{command}: exit code {done.returncode}\n{done.stdout}{done.stderr}"
     return done.stdout
+
+
+def negotiated(port):
+    """The cipher suite and the key exchange of a TLS 1.2 connection."""
+    text = run("openssl", "s_client", "-brief", "-tls1_2", "-groups", "X25519:prime256v1:secp521r1", "-connect", f"127.0.0.1:{port}",
+               input="", stderr=subprocess.STDOUT)
+    return re.search(r"Ciphersuite: (\S+)", text)[1], re.search(r"Temp Key: (?:ECDH, )?(\w+)", text)[1]
 
 
 def artifact(pattern):

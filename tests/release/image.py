@@ -69,6 +69,16 @@ class Image(unittest.TestCase):
                                "--", *self.image.config["Entrypoint"], "--print-config"], capture_output=True, text=True)
         self.assertIn("/srv/old zoo/data has data of ZooKeeper", done.stderr)
 
+    def test_tls_follows_a_mounted_openssl_cnf(self):
+        files = artifacts.scratch()
+        run(harness.EXECUTABLE, "certs", f"--dir={files}", "127.0.0.1")
+        (files / "127.0.0.1.pem").chmod(0o644)
+        (files / "openssl.cnf").write_text(artifacts.OPENSSL_CNF)
+        self.start("/var/lib/troupe", f"--volume={files}:/tls:ro", f"--volume={files}/openssl.cnf:/etc/ssl/openssl.cnf:ro",
+                   arguments=["--set=client-port=2141", "--set=client-port-tls=true", "--set=tls-certificate=/tls/127.0.0.1.pem"])
+        harness.wait_until(lambda: harness.mode_of(("127.0.0.1", 2141)), "the node serves")
+        self.assertEqual(artifacts.negotiated(2141), artifacts.OPENSSL_CNF_RESULT)
+
     def test_a_command_that_waits_as_process_1_stops_at_sigterm(self):
         config = artifacts.scratch() / "node.conf"
         config.write_text('[troupe]\nid = 1\ndata-dir = "data"\nmembers = [{id = 1, address = "127.0.0.1:2"}]\n')
