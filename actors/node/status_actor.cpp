@@ -86,7 +86,8 @@ status::deployment detect_deployment(const node_config& config, const start_flag
     found.name = ensemble_directory.string();
   } else if (std::getenv("KUBERNETES_SERVICE_HOST") != nullptr && pod != nullptr) {
     found.started_by = kind::kubernetes;
-    found.name = pod;
+    const char* pod_namespace = std::getenv("POD_NAMESPACE");
+    found.name = pod_namespace == nullptr ? pod : fmt::format("{}/{}", pod_namespace, pod);
   } else if (std::getenv("NOTIFY_SOCKET") != nullptr) {
     found.started_by = kind::systemd;
     found.name = systemd_unit();

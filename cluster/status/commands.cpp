@@ -10,8 +10,15 @@ namespace {
 
 using started_by = deployment::kind;
 
+/// The pod of node `id`, if the other node's pod is numbered as in a StatefulSet whose pod 0 is node 1.
+std::string sibling_pod(const std::string& other, node_id other_id, node_id id) {
+  const auto suffix = "-" + std::to_string(other_id - 1);
+  if (!other.ends_with(suffix)) return {};
+  return other.substr(0, other.size() - suffix.size()) + "-" + std::to_string(id - 1);
+}
+
 /// What another node's deployment suggests about that of node `id`.
-deployment deployed_like(const deployment& other, node_id id) {
+deployment deployed_like(const deployment& other, node_id other_id, node_id id) {
   deployment guess;
   guess.started_by = other.started_by;
   guess.is_zoo_cfg = other.is_zoo_cfg;
@@ -24,7 +31,9 @@ deployment deployed_like(const deployment& other, node_id id) {
     guess.name = other.name;
     guess.config_file = other.config_file;
   } else if (other.started_by == started_by::kubernetes) {
+    guess.name = sibling_pod(other.name, other_id, id);
     guess.config_file = other.config_file;
+    guess.data_dir = other.data_dir;
   }
   return guess;
 }
@@ -36,6 +45,13 @@ bool has_start_record(const deployment& deployed) {
 
 std::string word_or(const std::string& known, const char* placeholder) {
   return known.empty() ? placeholder : shell_word(known);
+}
+
+/// The name of a pod is NAMESPACE/POD if the node knows its namespace.
+std::string pod_arguments(const deployment& deployed) {
+  const auto slash = deployed.name.find('/');
+  if (slash == std::string::npos) return word_or(deployed.name, "POD");
+  return "-n " + shell_word(deployed.name.substr(0, slash)) + " " + shell_word(deployed.name.substr(slash + 1));
 }
 
 }  // namespace
@@ -62,7 +78,7 @@ node_commands::node_commands(const ensemble_view& view, node_id id) : id_(id) {
     deployed_ = *node->deployed;
   } else {
     const auto other = std::ranges::find_if(view.nodes, [](const auto& one) { return one.deployed.has_value(); });
-    if (other != view.nodes.end()) deployed_ = deployed_like(other->deployed.value_or(deployment{}), id);
+    if (other != view.nodes.end()) deployed_ = deployed_like(other->deployed.value_or(deployment{}), other->id, id);
   }
   std::vector<node_id> others;
   for (const auto& member : view.members.members)
@@ -82,7 +98,7 @@ std::string node_commands::start() const {
     case started_by::systemd:
       return "systemctl start " + word_or(deployed_.name, "troupe");
     case started_by::kubernetes:
-      return "kubectl describe pod " + word_or(deployed_.name, "POD");  // Kubernetes is trying already
+      return "kubectl describe pod " + pod_arguments(deployed_);  // Kubernetes is trying already
     case started_by::foreground:
       break;
   }
@@ -111,7 +127,7 @@ std::string node_commands::restart() const {
     case started_by::systemd:
       return "systemctl restart " + word_or(deployed_.name, "troupe");
     case started_by::kubernetes:
-      return "kubectl delete pod " + word_or(deployed_.name, "POD");
+      return "kubectl delete pod " + pod_arguments(deployed_);
     case started_by::foreground:
       break;
   }
@@ -146,7 +162,7 @@ std::string node_commands::reload() const {
 
 std::string node_commands::on_node(const std::string& command) const {
   if (deployed_.started_by != started_by::kubernetes) return command;
-  return "kubectl exec " + word_or(deployed_.name, "POD") + " -- sh -c " + shell_word(command);
+  return "kubectl exec " + pod_arguments(deployed_) + " -- sh -c " + shell_word(command);
 }
 
 std::string node_commands::for_ensemble(const std::string& arguments) const {
@@ -160,7 +176,7 @@ std::string node_commands::for_node(const std::string& arguments) const {
 
 std::string node_commands::for_node_with_input(const std::string& arguments) const {
   if (deployed_.started_by != started_by::kubernetes) return for_node(arguments);
-  return "kubectl exec -it " + word_or(deployed_.name, "POD") + " -- troupe " + arguments + " " + config_option();
+  return "kubectl exec -it " + pod_arguments(deployed_) + " -- troupe " + arguments + " " + config_option();
 }
 
 std::string node_commands::for_http_port(const std::string& arguments) const {

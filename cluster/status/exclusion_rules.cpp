@@ -11,11 +11,12 @@ namespace troupe::status {
 
 namespace {
 
+bool runs_in_pod(const node_commands& node) { return node.deployed().started_by == deployment::kind::kubernetes; }
+
 std::string resync_command(const node_commands& node) {
   // The request comes after the stop, so that a command that fails does not leave it for a later start.
   const auto request = node.on_node("touch " + node.data_dir() + "/resync");
-  const bool is_pod = node.deployed().started_by == deployment::kind::kubernetes;
-  return is_pod ? request + " && " + node.restart() : node.while_stopped(request);
+  return runs_in_pod(node) ? request + " && " + node.restart() : node.while_stopped(request);
 }
 
 finding fenced_node(const ensemble_view& view, const node_report& report) {
@@ -99,7 +100,8 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
   } else if (std::ranges::count(view.members.members, false, zab::is_unlisted) <= 1) {
     found.remedies.push_back(
         {"If this is a copy for tests, make it an ensemble of its own. The original is not affected.",
-         node.while_stopped("troupe recover --data=" + node.data_dir() + " --in-place")});
+         runs_in_pod(node) ? node.for_node_with_input("recover")
+                           : node.while_stopped("troupe recover --data=" + node.data_dir() + " --in-place")});
   }
   found.remedies.push_back(
       {"If it still belongs, list it in " + node.config_file() + ", and restart this node.", node.safe_restart()});

@@ -140,9 +140,12 @@ void add_offline_recovery(const ensemble_view& view, const electorate& voters, s
     copying = "copy the folder `damaged` from the data directory of " + nodes_text(set_aside) +
               " to the paths that the command names, ";
   for (const auto id : set_aside) copies += " --data=" + node.data_dir() + "/damaged-" + std::to_string(id);
-  to.push_back({condition + "stop all nodes, " + copying + "run this for " + node_text(newest->id) +
+  const bool is_pod = node.deployed().started_by == deployment::kind::kubernetes;
+  const std::string stopping =
+      is_pod ? "stop all nodes with the chart's value diagnosticMode.enabled, " : "stop all nodes, ";
+  to.push_back({condition + stopping + copying + "run this for " + node_text(newest->id) +
                     ", and start the other nodes with empty data directories." + loss,
-                "troupe recover --data=" + node.data_dir() + copies + options,
+                node.on_node("troupe recover --data=" + node.data_dir() + copies + options),
                 {},
                 true});
 }

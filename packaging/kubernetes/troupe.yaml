@@ -99,6 +99,9 @@ spec:
           # troupe-0 is node 1.
           command: ["/bin/sh", "-c"]
           args: ["exec troupe node --config-file=/etc/troupe/node.conf --set=id=$((${HOSTNAME##*-} + 1))"]
+          # For the kubectl commands that `troupe status` prints.
+          env:
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - {name: client, containerPort: 2181}
             - {name: peer, containerPort: 2681}

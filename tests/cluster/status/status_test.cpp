@@ -591,6 +591,11 @@ TEST_CASE("commands fit the deployment, and quote what a peer has reported") {
   auto& deployed = s.view.find(2)->deployed.value();
   deployed = {deployment::kind::kubernetes, "troupe-1", "/etc/a b'; x", false, "/data", 1, {}};
   CHECK(node_commands(s.view, 2).reload() == "kubectl exec troupe-1 -- sh -c 'kill -HUP 1'");
+  deployed.name = "prod/troupe-1";
+  CHECK(node_commands(s.view, 2).reload() == "kubectl exec -n prod troupe-1 -- sh -c 'kill -HUP 1'");
+  CHECK(node_commands(s.view, 2).restart() == "kubectl delete pod -n prod troupe-1");
+  s.view.find(1)->deployed.reset();
+  CHECK(node_commands(s.view, 1).start() == "kubectl describe pod -n prod troupe-0");
   deployed.started_by = deployment::kind::foreground;
   deployed.name = "/my data";
   CHECK(node_commands(s.view, 2).start() == "troupe node --as-started='/my data'");
