@@ -112,7 +112,7 @@ release() {
   ! has_part arm64 || needed+=(qemu-user)
   step "install"
   install_for_parts "${needed[@]}"
-  ! has_part chart || require_from_conda kubernetes kube-apiserver kubernetes-server etcd
+  ! has_part chart || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client etcd
   ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
   ! has_part archive || install_rclone
   pack_parts

@@ -16,6 +16,7 @@ import harness
 import runbook
 import zoo_servers
 from artifacts import VERSION, run
+from chart_templates import released_chart
 from control_plane import ControlPlane
 from image import LoadedImage
 from kubelet import GATEWAY, Kubelet
@@ -54,14 +55,48 @@ class Chart(UnderWrites):
             print(*self.kubelet.errors)
 
     def setUp(self):
-        self.addCleanup(self.uninstall)
+        self.addCleanup(self.clean_up)
 
     def uninstall(self):
         self.api.shell("for release in $(helm list --short); do helm uninstall $release; done")
         self.wait(lambda: not self.nodes(), "the pods have stopped")
 
+    def clean_up(self):
+        self.kubelet.errors.clear()
+        self.uninstall()
+        self.kubelet.unschedulable.clear()
+        self.kubelet.may_exit.clear()
+        self.kubelet.updates_files = True
+        self.api.shell("kubectl delete persistentvolumeclaims --all")
+
+    def manual(self, heading, **ours):
+        return runbook.Runbook("kubernetes.md", heading, None, {"packaging/helm": self.chart, **ours})
+
+    def follow_notes(self, release):
+        command, = re.findall("helm upgrade .*", self.api.shell(f"helm get notes {release}"))
+        self.api.shell(command.replace("CHART", str(self.chart)))
+
+    def values(self, release):
+        return json.loads(self.api.shell(f"helm get values {release} --output=json"))
+
+    def wait_for_log(self, name, text):
+        self.wait(lambda: (pod := self.kubelet.pods.get(name)) and text in pod.log.read_text(), f"{name} logs '{text}'")
+
+    def remedy(self, pod, text):
+        """The command that `troupe status` prints in the pod, for the remedy that has this text."""
+        found = []
+
+        def is_printed():
+            status = subprocess.run([*self.kubelet.pods[pod].inside(), "troupe", "status", "--json"], capture_output=True, text=True)
+            findings = json.loads(status.stdout or "{}").get("findings", [])
+            found.extend(one["command"] for finding in findings for one in finding["remedies"] if text in one["text"])
+            return found
+        self.wait(is_printed, f"the status has the remedy '{text}'")
+        self.assertIn(" -n default ", found[0])
+        return found[0]
+
     def nodes(self):
-        return [pod for pod in self.kubelet.pods.values() if "lifecycle" in pod.container]
+        return [pod for pod in self.kubelet.pods.values() if pod.spec["restartPolicy"] == "Always"]
 
     def wait(self, condition, what):
         harness.wait_until(lambda: self.kubelet.errors or condition(), what, 180, 0.5)
@@ -110,11 +145,22 @@ class Chart(UnderWrites):
         self.api.shell(runbook.Runbook("install.md", "Kubernetes", None, {}).block("sh"))
         self.settle("zk", 3)
         with self.writes(self.client("zk")):
-            self.api.shell(runbook.Runbook("kubernetes.md", "Scaling", None, {}).block("sh"))
+            first = self.kubelet.pods["zk-troupe-0"]
+            self.api.shell(self.manual("Scaling").block("sh"))
             self.settle("zk", 5)
-            for size in 3, 1, 3:
+            self.helm("zk", replicaCount=3)
+            self.settle("zk", 3)
+
+            self.kubelet.updates_files = False
+            held = self.kubelet.pods["zk-troupe-1"]
+            self.helm("zk", replicaCount=1)
+            self.wait(lambda: len(self.nodes()) == 2 and "is not safe to stop" in held.log.read_text(), "pod 1 waits for its removal")
+            self.kubelet.updates_files = True
+            self.settle("zk", 1)
+            for size in 2, 1, 3:
                 self.helm("zk", replicaCount=size)
                 self.settle("zk", size)
+            self.assertIs(self.kubelet.pods["zk-troupe-0"], first)
             self.replace("zk-troupe-1", lose_volume=True)
             self.settle("zk", 3)
 
@@ -128,7 +174,7 @@ class Chart(UnderWrites):
             self.kubelet.unschedulable.clear()
             self.settle("zk", 3)
 
-            self.api.shell("helm rollback zk 4")
+            self.api.shell("helm rollback zk 4")  # Another size and another log format at once.
             self.settle("zk", 1)
 
     def test_a_new_single_node_keeps_its_writes_when_it_grows_onto_the_volumes_of_an_older_ensemble(self):
@@ -144,16 +190,13 @@ class Chart(UnderWrites):
         self.kubelet.unschedulable.clear()
         shutil.rmtree(volume / "data")
 
-        def wait_for_log(name, text):
-            self.wait(lambda: (pod := self.kubelet.pods.get(name)) and text in pod.log.read_text(), f"{name} logs '{text}'")
-
         self.helm("again", replicaCount=1)
         self.settle("again", 1)
         self.troupe(first, "cli", "create /new kept")
         self.kubelet.may_exit.update(others)
-        self.api.shell(f"helm upgrade again {self.chart} --set=replicaCount=3 --no-hooks")
+        self.helm("again", replicaCount=3)
         for name in others:
-            wait_for_log(name, "troupe-pod: different ensembles")
+            self.wait_for_log(name, "troupe-pod: different ensembles")
 
         # While pod 0 is down, nothing tells the old volumes from the right ones.
         self.kubelet.unschedulable.add(first)
@@ -163,7 +206,7 @@ class Chart(UnderWrites):
             self.api.call("DELETE", f"pods/{name}")
         self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", True)] * 2, "the older ensemble serves")
         self.kubelet.unschedulable.clear()
-        wait_for_log(first, "ensemble id mismatch")
+        self.wait_for_log(first, "ensemble id mismatch")
 
         old = [self.kubelet.pods[name] for name in others]
         self.kubelet.unschedulable.update(others)
@@ -211,6 +254,11 @@ class Chart(UnderWrites):
         with self.writes(new):
             self.assertIn("already in use", self.replace("new-troupe-0", lose_volume=False))
             self.assertIn("the ensemble exists", self.replace("new-troupe-0", lose_volume=True))
+            before = self.values("new")
+            self.follow_notes("new")
+            self.settle("new", 3)
+            self.assertEqual({**self.values("new"), "restore": None}, {**before, "restore": None})
+            self.assertNotIn("initContainers", self.kubelet.pods["new-troupe-0"].spec)
             self.helm("new", replicaCount=2)
             self.settle("new", 2)
         self.assertNotIn("member check", self.kubelet.pods["new-troupe-1"].log.read_text(), "the check must reach pod 0 over TLS")
@@ -226,9 +274,195 @@ class Chart(UnderWrites):
         client = self.client("copy")
         with self.writes(client):
             self.troupe("copy-troupe-0", "migrate", "cutover", "--config-file=/etc/troupe/node.conf", "--zookeeper=" + zookeeper.connect)
-            self.helm("copy", mirror={"servers": []})
+            self.follow_notes("copy")
             self.settle("copy", 3)
+        self.assertNotIn("mirror", self.api.shell("kubectl exec copy-troupe-0 -- cat /etc/troupe/node.conf"))
         self.assertEqual(client.get("/a")[0], b"migrated")
+
+    def test_a_bad_revision_leaves_the_old_pods_alone_and_is_rolled_back(self):
+        self.helm("zk")
+        self.settle("zk", 3)
+        self.kubelet.may_exit.add("zk-troupe-2")
+        with self.writes(self.client("zk")):
+            self.helm("zk", config={"tik": "1s"}, tls={"client": {"enabled": True, "autoGenerated": True}})
+            self.wait_for_log("zk-troupe-2", "unknown key")
+            old = self.kubelet.pods["zk-troupe-0"]
+            old.crash()
+            self.wait(lambda: not old.crashed.is_set() and old.status == ("Running", True), "the old pod serves again")
+            self.api.shell(self.manual("Updates").block("sh"))
+            self.settle("zk", 3)
+
+    def test_rendered_manifests_apply_in_a_new_cluster_and_while_the_ensemble_is_down(self):
+        def sync(*values):
+            self.api.shell(f"helm template argo {self.chart} --set=auth.peer.existingSecret=argo,scaling.alwaysRemoveFirst=true "
+                           f"{' '.join(values)} | kubectl apply -f -")
+        self.api.call("POST", "secrets", {"metadata": {"name": "argo"}, "stringData": {"peer-secret": secrets.token_hex(32)}})
+        self.addCleanup(self.api.shell, "kubectl delete services,statefulsets -l app.kubernetes.io/instance=argo")
+        self.kubelet.may_exit.update(f"argo-troupe-{n}" for n in range(3))
+        sync("--set=config.tik=1s")
+        self.wait_for_log("argo-troupe-0", "unknown key")
+        sync()
+        self.api.shell(self.manual("Updates", **{"instance=zk": "instance=argo"}).quoted("kubectl delete pod -l"))
+        self.settle("argo", 3)
+        self.assertEqual(self.api.call("GET", "jobs", group="apis/batch/v1")["items"], [])
+
+    def test_all_pods_stop_and_the_ensemble_survives_snapshots_and_the_loss_of_two_volumes(self):
+        self.helm("zk")
+        self.settle("zk", 3)
+        volumes = [self.kubelet.pods[f"zk-troupe-{n}"].volumes["data"] for n in range(3)]
+        self.troupe("zk-troupe-0", "cli", "create /a kept")
+        self.kubelet.updates_files = False
+        self.api.shell(self.manual("Maintenance").quoted("helm upgrade"))
+        self.wait(lambda: not self.nodes(), "no pod holds another")
+        for volume in volumes:
+            (volume / "data").rename(volume / "saved")
+            run("cp", "-a", volume / "saved", volume / "data")
+        self.helm("zk", replicaCount=3)
+        self.settle("zk", 3)
+        self.assertIn("kept", self.troupe("zk-troupe-1", "cli", "get /a"))
+
+        self.api.shell("kubectl delete persistentvolumeclaims data-zk-troupe-1 data-zk-troupe-2 --wait=false")
+        self.crash_and_delete("zk-troupe-1", "zk-troupe-2")
+        self.wait(lambda: len(self.nodes()) == 3 and all(pod.status == ("Running", False) for pod in self.nodes()), "no node serves")
+        self.api.shell(self.remedy("zk-troupe-0", "make the running nodes a new ensemble") + " --yes")
+        self.settle("zk", 3)
+        self.assertIn("kept", self.troupe("zk-troupe-1", "cli", "get /a"))
+
+    def crash_and_delete(self, *names):
+        pods = [self.kubelet.pods[name] for name in names]
+        for pod in pods:
+            self.api.call("DELETE", f"pods/{pod.name}")
+        self.wait(lambda: all(pod.deleted.is_set() for pod in pods), "the pods are deleted")
+        for pod in pods:
+            pod.process.kill()
+        self.wait(lambda: not set(pods) & set(self.nodes()), "the pods are gone")
+
+    def test_a_single_node_gets_new_passwords_a_larger_volume_and_maintenance(self):
+        def set_passwords(text):
+            self.apply(json.dumps({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "logins"}, "stringData": {"server-password": text}}))
+
+        def can_log_in(password):
+            command = [*self.kubelet.pods["zk-troupe-0"].inside(), "troupe", "cli", f"--sasl=bob:{password}", "ls /"]
+            return subprocess.run(command, capture_output=True).returncode == 0
+        set_passwords('x,a"b\\c')
+        self.helm("zk", replicaCount=1, auth={"client": {"enabled": True, "serverUsers": "ann,bob", "existingSecret": "logins"}})
+        self.settle("zk", 1)
+        pod = self.kubelet.pods["zk-troupe-0"]
+        self.assertTrue(can_log_in('a"b\\c'))
+        set_passwords("x,new")
+        self.wait(lambda: can_log_in("new"), "the new password is accepted")
+        self.assertFalse(can_log_in('a"b\\c'))
+
+        self.assertRaisesRegex(AssertionError, "--cascade=orphan", self.helm, "zk", persistence={"size": "20Gi"})
+        # Only a storage driver can grow the claims, which the first command asks for.
+        self.api.shell(self.manual("Volumes").block("sh").split("\n", 1)[1])
+        self.settle("zk", 1)
+        self.assertIs(self.kubelet.pods["zk-troupe-0"], pod)
+
+        self.helm("zk", diagnosticMode={"enabled": True}, updateStrategy={"type": "OnDelete"})
+        self.api.shell(self.manual("Updates").quoted("kubectl delete pod -l"))
+        self.wait(lambda: (new := self.kubelet.pods.get(pod.name, pod)) is not pod and new.status == ("Running", True), "the pod idles")
+        self.api.shell(self.manual("Maintenance").block("sh"))
+
+    def test_a_release_of_the_former_chart_is_upgraded_under_writes(self):
+        self.api.shell(f"helm install zk {released_chart(artifacts.scratch())}")
+        self.settle("zk", 3)
+        with self.writes(self.client("zk")):
+            self.helm("zk")
+            self.settle("zk", 3)
+            self.helm("zk", replicaCount=4)
+            self.settle("zk", 4)
+
+    def install_like_bitnami(self, zookeeper):
+        """A release with the names and the selector of Bitnami's chart, and with the files of these servers in its claims."""
+        size = len(zookeeper.nodes)
+        labels = {"app.kubernetes.io/name": "zookeeper", "app.kubernetes.io/instance": "zk", "app.kubernetes.io/component": "zookeeper"}
+        objects = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "zk-zookeeper" + suffix},
+                    "spec": {"selector": labels, "ports": [{"name": "tcp-client", "port": 2181, "targetPort": "client"}], **more}}
+                   for suffix, more in (("", {}), ("-headless", {"clusterIP": "None"}))]
+        claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "8Gi"}}}}
+        objects.append({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "zk-zookeeper"}, "spec": {
+            "replicas": size, "serviceName": "zk-zookeeper-headless", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
+            "volumeClaimTemplates": [claim], "template": {"metadata": {"labels": labels}, "spec": {
+                "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}},
+                "containers": [{"name": "zookeeper", "image": "zookeeper",
+                                "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}]}}}})
+        chart = artifacts.scratch()
+        (chart / "Chart.yaml").write_text("{apiVersion: v2, name: zookeeper, version: 1.0.0}")
+        (chart / "templates").mkdir()
+        (chart / "templates/all.yaml").write_text(yaml.safe_dump_all(objects))
+        self.kubelet.unschedulable.update(f"zk-zookeeper-{n}" for n in range(size))
+        self.api.shell(f"helm install zk {chart}")
+        volumes = []
+        for node in zookeeper.nodes:
+            path = f"persistentvolumeclaims/data-zk-zookeeper-{node - 1}"
+            self.wait(lambda: self.api.call("GET", path), "the claim exists")
+            volumes.append(self.kubelet.storage / self.api.call("GET", path)["metadata"]["uid"])
+            shutil.copytree(zookeeper.data(node), volumes[-1] / "data")
+            run("chown", "-R", "1001:1001", volumes[-1])
+        return volumes
+
+    def take_over(self, size):
+        values = self.kubelet.storage / "values.yaml"
+        values.write_text(json.dumps({"replicaCount": size, "heapSize": 512}))
+        upgrade, stop, repeat = self.manual("Replace Bitnami's chart", **{"values.yaml": values}).block("sh").splitlines()
+        self.assertRaisesRegex(AssertionError, "all checks have passed", self.api.shell, upgrade)
+        self.assertEqual(self.api.call("GET", "services/zk-zookeeper")["spec"]["selector"]["app.kubernetes.io/component"], "zookeeper")
+        self.api.shell(stop)
+        self.kubelet.unschedulable.clear()
+        self.api.shell(repeat)
+        self.settle_set("zk-zookeeper", size)
+
+    def test_the_newest_history_in_the_volumes_of_bitnamis_ensemble_is_taken_over(self):
+        zookeeper = zoo_servers.ZooKeeper()
+        self.addCleanup(zookeeper.close)
+        zookeeper.up()
+        zookeeper.kill(1)  # It has no transaction log yet.
+        zookeeper.wait_for_all([2, 3])
+        run(harness.EXECUTABLE, "cli", "-server", zookeeper.host(2), "create /a newest")
+        zookeeper.kill()
+        volumes = self.install_like_bitnami(zookeeper)
+        for refusal, values in {"set fullnameOverride=zk-zookeeper": "heapSize=512", "set takeOver=true": "nameOverride=zookeeper",
+                                "all 3 servers": "nameOverride=zookeeper,takeOver=true,replicaCount=1"}.items():
+            self.assertRaisesRegex(AssertionError, refusal, self.api.shell, f"helm upgrade zk {self.chart} --set={values}")
+        self.take_over(3)
+        self.assertIn("newest", self.troupe("zk-zookeeper-0", "cli", "get /a"))
+        self.follow_notes("zk")
+        self.settle_set("zk-zookeeper", 3)
+        for node, volume in enumerate(volumes, 1):
+            run("diff", "-r", zookeeper.data(node), volume / "data")
+
+    def take_over_standalone_server(self, size):
+        zookeeper = zoo_servers.ZooKeeper(size=1)
+        self.addCleanup(zookeeper.close)
+        zookeeper.up()
+        run(harness.EXECUTABLE, "cli", "-server", zookeeper.connect, "create /a alone")
+        zookeeper.kill()
+        volume, = self.install_like_bitnami(zookeeper)
+        self.take_over(size)
+        self.assertIn("alone", self.troupe(f"zk-zookeeper-{size - 1}", "cli", "get /a"))
+        return volume
+
+    def test_bitnamis_standalone_server_becomes_three_nodes(self):
+        self.take_over_standalone_server(3)
+
+    def test_bitnamis_standalone_server_is_taken_over_and_outdated_data_is_refused(self):
+        volume = self.take_over_standalone_server(1)
+        self.follow_notes("zk")
+        self.settle_set("zk-zookeeper", 1)
+
+        self.kubelet.may_exit.add("zk-zookeeper-0")
+        (volume / "data/version-2/log.ffff").touch()
+        self.crash_and_delete("zk-zookeeper-0")
+        self.wait_for_log("zk-zookeeper-0", "ZooKeeper's files have changed")
+        shutil.rmtree(volume / "troupe")
+        self.crash_and_delete("zk-zookeeper-0")
+        self.wait_for_log("zk-zookeeper-0", "set takeOver=true")
+
+        self.kubelet.unschedulable.add("zk-zookeeper-0")
+        self.api.shell(self.manual("Return to Bitnami's chart", REVISION=1).block("sh"))
+        restored = self.api.call("GET", "statefulsets/zk-zookeeper", group="apis/apps/v1")["spec"]["selector"]["matchLabels"]
+        self.assertEqual(self.api.call("GET", "services/zk-zookeeper")["spec"]["selector"], restored)
 
     def apply(self, manifest):
         for one in yaml.safe_load_all(manifest):

@@ -13,6 +13,7 @@ from artifacts import BUILD, VERSION, run
 
 HELM = shutil.which(BUILD / "helm/bin/helm") or shutil.which("helm")
 CHART = harness.SOURCE / "packaging/helm"
+RELEASE = "5d49a5d"
 ON = {"enabled": True}
 EVERYTHING = {
     "replicaCount": 5, "podAntiAffinityPreset": "hard", "zoneSpreadPreset": "hard", "actorPort": ON, "logLevel": "ERROR",
@@ -25,13 +26,24 @@ EVERYTHING = {
 }
 
 
-def render(values, chart=CHART):
-    text = run(HELM, "template", "zk", chart, "--values=-", "--kubeconfig=/dev/null", input=json.dumps(values))
+def released_chart(directory):
+    """The chart of 0.4.0."""
+    run("git", "-C", harness.SOURCE, "archive", f"--output={directory}/chart.tar", RELEASE, "packaging/helm", "monitoring")
+    run("tar", "-xf", "chart.tar", cwd=directory)
+    return directory / "packaging/helm"
+
+
+def render(values, chart=CHART, *options):
+    text = run(HELM, "template", "zk", chart, "--values=-", "--kubeconfig=/dev/null", *options, input=json.dumps(values))
     return {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(text) if one}
 
 
 def pod_of(objects, name="zk-troupe"):
     return objects["StatefulSet", name]["spec"]["template"]
+
+
+def container_of(objects):
+    return pod_of(objects)["spec"]["containers"][0]
 
 
 class ClaimsApi(http.server.BaseHTTPRequestHandler):
@@ -41,6 +53,7 @@ class ClaimsApi(http.server.BaseHTTPRequestHandler):
         def resources(version, *kinds):
             return {"groupVersion": version, "resources": [{"name": kind.lower() + "s", "kind": kind, "namespaced": True} for kind in kinds]}
         body = {"/api/v1": resources("v1", "PersistentVolumeClaim"),
+                "/apis/apps/v1": resources("apps/v1", "StatefulSet"),
                 "/version": {"major": "1", "minor": "33", "gitVersion": "v1.33.0"},
                 "/api": {"versions": ["v1"]},
                 "/apis": {"groups": []},
@@ -59,7 +72,8 @@ class ClaimsApi(http.server.BaseHTTPRequestHandler):
 @unittest.skipUnless(HELM, "Helm is not installed")
 class Templates(harness.CommandTest):
     def effective(self, objects, *options):
-        file = self.write(objects["ConfigMap", "zk-troupe"]["data"]["node.conf"])
+        text, = (one["value"] for one in container_of(objects)["env"] if one["name"] == "NODE_CONF")
+        file = self.write(text.replace("$$", "$") + '\nmembers = [{id = 1, address = "127.0.0.1:2681"}]')
         return run(harness.EXECUTABLE, "node", f"--config-file={file}", "--print-config", *options)
 
     def test_the_linter_passes(self):
@@ -68,11 +82,13 @@ class Templates(harness.CommandTest):
 
     def test_the_default_is_three_nodes_of_this_version_that_only_their_namespace_reaches(self):
         objects = render({})
-        self.assertEqual(self.effective(objects).count("zk-troupe-headless"), 3)
+        self.assertIn("members-from-file = true", self.effective(objects))
+        self.assertEqual(objects["ConfigMap", "zk-troupe-members"]["data"]["size"], "3")
         self.assertEqual(pod_of(objects)["spec"]["containers"][0]["image"], f"troupe:{VERSION}")
         self.assertEqual(yaml.safe_load((CHART / "Chart.yaml").read_text())["version"], VERSION)
         self.assertEqual(objects["NetworkPolicy", "zk-troupe"]["spec"]["ingress"], [
-            {"ports": [{"port": 2681}], "from": [{"podSelector": {"matchLabels": pod_of(objects)["metadata"]["labels"]}}]},
+            {"ports": [{"port": port} for port in (2681, 2682, 2683, 9141)],
+             "from": [{"podSelector": {"matchLabels": pod_of(objects)["metadata"]["labels"]}}]},
             {"ports": [{"port": 2181}], "from": [{"podSelector": {}}]}])
 
     def test_all_features_fit_together(self):
@@ -103,12 +119,11 @@ class Templates(harness.CommandTest):
 
     def test_labels_and_annotations_become_strings(self):
         given = {"a": False, "b": 5000000, "c": "d"}
-        objects = render({"commonLabels": given, "podAnnotations": given, "scaling": {"podAnnotations": given},
+        objects = render({"commonLabels": given, "podAnnotations": given,
                           **{key: {"annotations": given} for key in ("service", "serviceAccount", "persistence")}})
-        hook = objects["Job", "zk-troupe-sync"]["spec"]["template"]
         claim, = objects["StatefulSet", "zk-troupe"]["spec"]["volumeClaimTemplates"]
-        annotated = pod_of(objects), hook, claim, objects["Service", "zk-troupe"], objects["ServiceAccount", "zk-troupe"]
-        for found in hook["metadata"]["labels"], *(one["metadata"]["annotations"] for one in annotated):
+        annotated = pod_of(objects), claim, objects["Service", "zk-troupe"], objects["ServiceAccount", "zk-troupe"]
+        for found in pod_of(objects)["metadata"]["labels"], *(one["metadata"]["annotations"] for one in annotated):
             self.assertEqual([found[key] for key in given], ["false", "5000000", "d"])
 
     def test_null_removes_the_values_that_are_needed_only_for_a_while(self):
@@ -125,9 +140,9 @@ class Templates(harness.CommandTest):
 
     def test_a_single_node_is_marked_as_new_only_if_it_may_bootstrap(self):
         for values, marked in (({"config": None}, True), ({"config": {"auto-bootstrap": True}}, True), ({"config": {"auto-bootstrap": False}}, False),
-                               ({"restore": {"from": "/a"}}, False), ({"mirror": {"servers": ["a:1"]}}, False)):
+                               ({"takeOver": True}, False), ({"restore": {"from": "/a"}}, False), ({"mirror": {"servers": ["a:1"]}}, False)):
             with self.subTest(values):
-                self.assertEqual("single-node" in render({"replicaCount": 1, **values})["ConfigMap", "zk-troupe"]["data"], marked)
+                self.assertEqual("single-node" in render({"replicaCount": 1, **values})["ConfigMap", "zk-troupe-members"]["data"], marked)
 
     def test_strings_in_config_need_no_quotes(self):
         effective = self.effective(render({
@@ -141,9 +156,11 @@ class Templates(harness.CommandTest):
         self.assertIn('"diag", "conf", "stat"]', self.effective(render({"fourlwCommandsWhitelist": "conf,\nstat\n"})))
 
     def test_bad_values_are_refused_by_name(self):
-        for name, values in {"replicaCount": {"replicaCount": 0}, "quorum": {"auth": {"quorum": ON}}, "serverUsers": {"auth": {"client": ON}},
+        for name, values in {"replicaCount": {"replicaCount": -1}, "dataLogDir": {"dataLogDir": "/a"}, "serverUsers": {"auth": {"client": ON}},
                              "tls.client has no": {"tls": {"client": ON}}, "restore.from is missing": {"restore": {"toTime": "1h ago"}},
-                             "config.members": {"config": {"members": "[]"}}, "persistence": {"persistence": {"enabled": False}},
+                             "config.members": {"config": {"members": "[]"}}, "needs the volumes": {"takeOver": True, "persistence": {"enabled": False}},
+                             "requireSASL": {"jvmFlags": "-Xss1m -Dzookeeper.requireSASL=true"},
+                             "image of ZooKeeper": {"image": {"repository": "bitnami/zookeeper"}},
                              "backup.to": {"backup": {"to": "gs://bucket"}}, "restore.from": {"restore": {"from": "bucket/a"}},
                              "two sources": {"restore": {"from": "/a"}, "mirror": {"servers": ["a:1"]}}}.items():
             with self.subTest(name):
@@ -174,13 +191,77 @@ class Templates(harness.CommandTest):
         self.assertEqual(render({})["Secret", "zk-troupe-peer"]["metadata"]["annotations"],
                          {"helm.sh/resource-policy": "keep", "argocd.argoproj.io/sync-options": "Prune=false"})
 
-    def test_hooks_have_their_own_pod_labels_and_annotations(self):
-        objects = render({"podLabels": {"node": "a"}, "podAnnotations": {"node": "a"},
-                          "scaling": {"podLabels": {"hook": "b"}, "podAnnotations": {"hook": "b"}}})
-        for kind in "labels", "annotations":
-            self.assertEqual(pod_of(objects)["metadata"][kind].keys() & {"node", "hook"}, {"node"})
-            for job in "zk-troupe-sync", "zk-troupe-shrink":
-                self.assertEqual(objects["Job", job]["spec"]["template"]["metadata"][kind].keys() & {"node", "hook"}, {"hook"})
+    def test_there_are_no_hooks_and_scaling_restarts_no_pod(self):
+        objects = render(EVERYTHING)
+        self.assertNotIn("helm.sh/hook", str(objects))
+        for size in 0, 1:
+            self.assertEqual(pod_of(render({**EVERYTHING, "replicaCount": size})), pod_of(objects))
+
+    def test_the_values_of_the_former_chart_keep_their_effect(self):
+        # With --reuse-values, the former defaults replace the present ones.
+        reused = shutil.copytree(CHART, self.dir / "chart")
+        shutil.copy(released_chart(self.dir) / "values.yaml", reused)
+        for values in {}, {**EVERYTHING, "scaling": {"alwaysRemoveFirst": True}}:
+            objects, expected = render(values, reused), render(values)
+            self.assertEqual(pod_of(objects), pod_of(expected))
+            self.assertEqual(objects["NetworkPolicy", "zk-troupe"], expected["NetworkPolicy", "zk-troupe"])
+
+    def test_the_network_policy_follows_bitnamis_values(self):
+        def policy(**values):
+            return render({"networkPolicy": values})["NetworkPolicy", "zk-troupe"]["spec"]
+        namespace, labelled = {"podSelector": {}}, {"podSelector": {"matchLabels": {"zk-troupe-client": "true"}}}
+        closed = policy(allowExternal=False, allowExternalEgress=False, extraEgress=[{"ports": [{"port": 443}]}], ingressNSMatchLabels={"a": "b"})
+        self.assertNotIn(namespace, closed["ingress"][1]["from"])
+        self.assertEqual(closed["ingress"][1]["from"][1:],
+                         [labelled, {"namespaceSelector": {"matchLabels": {"a": "b"}}, "podSelector": {"matchLabels": {}}}])
+        self.assertEqual([port["port"] for rule in closed["egress"] for port in rule.get("ports", [])], [53, 53, 443])
+        self.assertIn({"to": closed["ingress"][0]["from"]}, closed["egress"])
+        self.assertEqual(policy(allowExternal=False, allowSameNamespace=True)["ingress"][1]["from"], [namespace])
+        opened = policy(allowExternal=True, allowExternalEgress=True)
+        self.assertEqual((opened["ingress"][1], opened["egress"]), ({"ports": [{"port": 2181}]}, [{}]))
+        self.assertEqual(policy()["policyTypes"], ["Ingress"])
+
+    def test_the_default_memory_request_and_limit_give_way(self):
+        for values, expected in (({"resources": {"requests": {"memory": "1.5Gi"}}}, ["1.5Gi", "1.5Gi"]),
+                                 ({"resources": {"requests": {"memory": "1000M"}}}, ["1000M", "1Gi"]),
+                                 ({"resources": {"limits": {"memory": "512Mi"}}}, ["512Mi", "512Mi"]),
+                                 ({"resourcesPreset": "large"}, ["1Gi", "3Gi"]), ({"resourcesPreset": "micro"}, ["1Gi", "1Gi"])):
+            with self.subTest(values):
+                resources = container_of(render(values))["resources"]
+                self.assertEqual([resources[kind]["memory"] for kind in ("requests", "limits")], expected)
+
+    def test_the_settings_of_parent_charts_apply_or_are_named_as_ignored(self):
+        values = {"containerPorts": {"client": 2182, "follower": 2888}, "tickTime": 1000, "syncLimit": 7, "maxSessionTimeout": 90000, "heapSize": "1024",
+                  "jvmFlags": "-Xss1m -Djute.maxbuffer=4000000", "autopurge": {"purgeInterval": 1},
+                  "auth": {"client": {"clientUser": "a"}, "quorum": ON}}
+        effective = self.effective(render(values))
+        for line in "client-port = 2182", "tick = 1s", "sync-timeout = 7s", "max-session-timeout = 90s", 'max-request-size = "4000000B"':
+            self.assertIn(line, effective)
+        chart = shutil.copytree(CHART, self.dir / "chart")
+        (chart / "templates/notes.yaml").write_text(
+            'kind: Notes\nmetadata: {name: a}\ntext: {{ include (print .Template.BasePath "/NOTES.txt") . | toJson }}')
+        for text in "heapSize, jvmFlags, autopurge", "auth.quorum is ignored", "clientPassword are ignored":
+            self.assertIn(text, render(values, chart)["Notes", "a"]["text"])
+
+    def test_the_rules_of_a_platform_apply(self):
+        objects = render({
+            **EVERYTHING, "commonAnnotations": {"owner": "a"}, "sidecars": [{"name": "{{ .Release.Name }}"}], "initContainers": [{"name": "b"}],
+            "extraDeploy": [{"kind": "Extra", "metadata": {"name": "{{ .Release.Name }}", "annotations": {"owner": "a"}}}],
+            "service": {"type": "LoadBalancer", "loadBalancerSourceRanges": ["192.0.2.0/24"]}, "livenessProbe": {"failureThreshold": 9},
+            "startupProbe": {"enabled": False}, "persistence": {"enabled": False}, "metrics": {**ON, "serviceMonitor": {**ON, "namespace": "c"}},
+        }, CHART, "--api-versions=security.openshift.io/v1", "--namespace=d")
+        self.assertEqual({one["metadata"]["annotations"]["owner"] for one in objects.values()}, {"a"})
+        self.assertIn(("Extra", "zk"), objects)
+        pod = pod_of(objects)["spec"]
+        self.assertEqual([one["name"] for one in pod["initContainers"] + pod["containers"]], ["b", "restore", "troupe", "zk"])
+        self.assertEqual(pod["securityContext"], {"fsGroupChangePolicy": "OnRootMismatch"})
+        self.assertIn({"name": "data", "emptyDir": {}}, pod["volumes"])
+        self.assertNotIn("volumeClaimTemplates", objects["StatefulSet", "zk-troupe"]["spec"])
+        self.assertEqual(container_of(objects)["livenessProbe"]["failureThreshold"], 9)
+        self.assertNotIn("startupProbe", container_of(objects))
+        self.assertEqual(objects["Service", "zk-troupe"]["spec"]["loadBalancerSourceRanges"], ["192.0.2.0/24"])
+        monitor = objects["ServiceMonitor", "zk-troupe"]
+        self.assertEqual((monitor["metadata"]["namespace"], monitor["spec"]["namespaceSelector"]), ("c", {"matchNames": ["d"]}))
 
     def test_as_a_subchart_it_has_the_names_of_bitnamis_chart(self):
         shutil.copytree(CHART, self.dir / "charts/troupe")

@@ -12,6 +12,13 @@ from artifacts import BUILD, run, scratch
 
 SERVER = "https://127.0.0.1:6443"
 CONTROLLERS = "statefulset,job,disruption,serviceaccount,garbagecollector,pvc-protection"
+# `kubectl exec` needs a kubelet's API. The stand-in provides a script for each pod instead.
+KUBECTL = """#!/bin/bash
+[ "$1" = exec ] || exec %(kubectl)s "$@"
+[[ $* =~ ^exec\\ (-it\\ )?(-n\\ default\\ )?([a-z0-9-]+)\\ --\\  ]] || exit 2
+while [ "$1" != -- ]; do shift; done
+exec /bin/bash %(pods)s/"${BASH_REMATCH[3]}" "${@:2}"
+"""
 
 
 class ControlPlane:
@@ -31,6 +38,10 @@ class ControlPlane:
             "clusters": [{"name": "test", "cluster": {"server": SERVER, "certificate-authority": "api.pem"}}],
             "users": [{"name": "test", "user": {"token": self.token}}],
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}]}))
+        self.exec_scripts = self.directory / "pods"
+        self.exec_scripts.mkdir()
+        (self.directory / "kubectl").write_text(KUBECTL % {"pods": self.exec_scripts, "kubectl": BUILD / "kubernetes/bin/kubectl"})
+        (self.directory / "kubectl").chmod(0o755)
         self._start("etcd", "--unsafe-no-fsync", "--listen-client-urls=http://127.0.0.1:2379", "--advertise-client-urls=http://127.0.0.1:2379",
                     "--listen-peer-urls=http://127.0.0.1:2380")
         self._start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
@@ -65,6 +76,6 @@ class ControlPlane:
                 raise OSError(f"{method} {path}: {error.read()}") from None
 
     def shell(self, script, **options):
-        """For helm."""
+        """For helm and kubectl."""
         return run("/bin/bash", "-ec", script, cwd=harness.SOURCE, **options,
-                   env={"PATH": f"{BUILD}/helm/bin", "HOME": str(self.directory), "KUBECONFIG": str(self.config)})
+                   env={"PATH": f"{self.directory}:{BUILD}/helm/bin:/usr/bin:/usr/sbin", "HOME": str(self.directory), "KUBECONFIG": str(self.config)})

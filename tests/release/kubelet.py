@@ -1,13 +1,17 @@
 """Stands in for the scheduler, the kubelet, storage and DNS.
 
 Each pod runs its real commands, probes and hooks in the image's read-only root, as its user, at a new address in a network namespace
-of its own. Resource limits, network policies, service addresses and updates of mounted files are not imitated.
+of its own. Mounted ConfigMaps and Secrets are updated until the pod terminates. Resource limits, network policies, service addresses
+and sidecars are not imitated.
 """
 
 import base64
+import contextlib
 import ipaddress
 import os
 import pathlib
+import shlex
+import signal
 import socket
 import subprocess
 import threading
@@ -21,6 +25,7 @@ from artifacts import bind, chroot, mount_system, run, scratch
 NETWORK = ipaddress.ip_network("10.77.0.0/16")
 GATEWAY = NETWORK[1]
 POLL_S = 0.5
+UPDATE_S = 3
 
 
 class Pod:
@@ -30,16 +35,18 @@ class Pod:
         self.name = described["metadata"]["name"]
         self.uid = described["metadata"]["uid"]
         self.spec = described["spec"]
-        self.container, = self.spec["containers"]
+        self.container = self.spec["containers"][0]
         self.device = f"pod{number}"
         self.address = str(NETWORK[2 + number])
         self.directory = scratch()
         self.log = self.directory / "log"
         self.log.touch()
         self.deleted = threading.Event()
+        self.crashed = threading.Event()
         self.volumes = {}
         self.process = None
         self.status = None
+        self.next_update = 0
 
     def _connect(self):
         namespace = self.directory / "net"
@@ -49,25 +56,45 @@ class Pod:
         run("nsenter", f"--net={namespace}", "ip", "-batch", "-",
             input=f"address add {self.address}/{NETWORK.prefixlen} dev eth0\nlink set eth0 up\nlink set lo up\n")
 
+    def _write_files(self, volume, directory):
+        """Returns False if the object is gone, which leaves the files as they are."""
+        if source := volume.get("secret"):
+            found, decode = self.api.call("GET", "secrets/" + source["secretName"]), base64.b64decode
+        elif source := volume.get("configMap"):
+            found, decode = self.api.call("GET", "configmaps/" + source["name"]), str.encode
+        else:
+            return True
+        if not found:
+            return False
+        files = {directory / name: decode(value) for name, value in found["data"].items()}
+        for file in set(directory.iterdir()) - files.keys():
+            file.unlink()
+        for file, content in files.items():
+            if not file.exists() or file.read_bytes() != content:
+                new = directory / ".new"
+                new.write_bytes(content)
+                new.chmod(source["defaultMode"])
+                new.rename(file)
+        return True
+
+    def _update_files(self):
+        if self.kubelet.updates_files and time.monotonic() > self.next_update:
+            self.next_update = time.monotonic() + UPDATE_S
+            for volume in self.spec["volumes"]:
+                self._write_files(volume, self.volumes[volume["name"]])
+
     def _make_volume(self, volume):
         directory = self.directory / ("volume-" + volume["name"])
-        files = {}
         if claim := volume.get("persistentVolumeClaim"):
             while not (found := self.api.call("GET", "persistentvolumeclaims/" + claim["claimName"])) or "deletionTimestamp" in found["metadata"]:
                 time.sleep(POLL_S)
             directory = self.kubelet.storage / found["metadata"]["uid"]
-        elif secret := volume.get("secret"):
-            data = self.api.call("GET", "secrets/" + secret["secretName"])["data"]
-            files = {name: (base64.b64decode(value), secret["defaultMode"]) for name, value in data.items()}
-        elif config := volume.get("configMap"):
-            data = self.api.call("GET", "configmaps/" + config["name"])["data"]
-            files = {name: (value.encode(), config["defaultMode"]) for name, value in data.items()}
         directory.mkdir(exist_ok=True)
-        os.chown(directory, 0, self.spec["securityContext"]["fsGroup"])
+        if directory.stat().st_gid != (group := self.spec["securityContext"]["fsGroup"]):
+            run("chgrp", "-R", group, directory)
+            run("chmod", "-R", "g+rwX", directory)
         directory.chmod(0o2775)
-        for name, (content, mode) in files.items():
-            (directory / name).write_bytes(content)
-            (directory / name).chmod(mode)
+        assert self._write_files(volume, directory), f"{self.name} cannot mount {volume}"
         return directory
 
     def _mount(self, container):
@@ -84,8 +111,11 @@ class Pod:
     def inside(self, container=None):
         """The beginning of a command, as for `kubectl exec`."""
         container = container or self.container
-        fields = {"metadata.name": self.name}
-        variables = [f"{one['name']}={one.get('value') or fields[one['valueFrom']['fieldRef']['fieldPath']]}" for one in container.get("env", [])]
+        fields = {"metadata.name": self.name, "metadata.namespace": "default", "status.podIP": self.address}
+        variables = ["KUBERNETES_SERVICE_HOST=127.0.0.1"]
+        for one in container.get("env", []):
+            value = one["value"].replace("$$", "$") if "value" in one else fields[one["valueFrom"]["fieldRef"]["fieldPath"]]
+            variables.append(f"{one['name']}={value}")
         return ["nsenter", f"--net={self.directory}/net", "env", "-i", *self.kubelet.image.config["Env"], f"HOSTNAME={self.name}", *variables,
                 *chroot(self.directory / container["name"], "{runAsUser}:{runAsGroup}".format(**self.spec["securityContext"]))]
 
@@ -119,7 +149,6 @@ class Pod:
 
     def _run_container(self, container):
         """Returns the exit code, or None once the pod is deleted. Where a kubelet would restart or kill a node, the test fails."""
-        self._mount(container)
         self.process = self._spawn(container, [word.replace("$$", "$") for word in container["command"] + container["args"]])
         started = False
         failures = 0
@@ -128,6 +157,7 @@ class Pod:
                 return self.process.returncode
             if container is not self.container:
                 continue
+            self._update_files()
             started = started or self._passes(container.get("startupProbe"))
             failures = failures + 1 if started and not self._passes(container.get("livenessProbe")) else 0
             assert not failures or failures < container["livenessProbe"]["failureThreshold"], "the liveness probe fails"
@@ -141,17 +171,42 @@ class Pod:
         self.process.terminate()
         self.process.wait(self.spec["terminationGracePeriodSeconds"])
 
+    def _end_processes(self):
+        """The processes of a container end with its first one."""
+        namespace = (self.directory / "net").stat()
+        for process in pathlib.Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                if os.path.samestat((process / "ns/net").stat(), namespace):
+                    os.kill(int(process.name), signal.SIGKILL)
+
+    def _run_with_restarts(self, container):
+        self._mount(container)
+        (self.api.exec_scripts / self.name).write_text(f'exec {shlex.join(map(str, self.inside(container)))} "$@"')
+        while True:
+            code = self._run_container(container)
+            self._end_processes()
+            if code is None or not self.crashed.is_set():
+                return code
+            self._report("Running")
+            self.crashed.clear()
+
+    def crash(self):
+        """The container starts again in the same pod."""
+        self.crashed.set()
+        self.process.kill()
+
     def live(self):
         self.volumes = {volume["name"]: self._make_volume(volume) for volume in self.spec["volumes"]}
         self.api.call("POST", f"pods/{self.name}/binding", {"metadata": {"name": self.name}, "target": {"name": "machine"}})
         self._connect()
         for container in *self.spec.get("initContainers", []), self.container:
-            if (code := self._run_container(container)) != 0:
+            if (code := self._run_with_restarts(container)) != 0:
                 break
         if code is not None and self.name in self.kubelet.may_exit:
             self._report("Running")
+        elif code is not None and self.spec["restartPolicy"] != "Never":
+            self.kubelet.errors.append(f"{self.name}: {container['name']} has exited with code {code}")
         elif code is not None:
-            assert self.spec["restartPolicy"] == "Never", f"{self.name}: {container['name']} has exited with code {code}"
             self._report("Succeeded" if code == 0 else "Failed")
         self.deleted.wait()
         run("ip", "link", "delete", self.device)
@@ -169,6 +224,7 @@ class Kubelet:
         self.pods = {}
         self.unschedulable = set()
         self.may_exit = set()  # These pods stay unready, as in a crash loop.
+        self.updates_files = True  # A real kubelet takes a minute or more.
         self.errors = []
         self.hosts = self.storage / "hosts"
         self.hosts.touch()

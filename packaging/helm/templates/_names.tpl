@@ -13,9 +13,17 @@
 {{ include "troupe.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
-{{/* The host names of the pods, separated by blanks. */}}
-{{- define "troupe.hosts" -}}
-{{- range until (int .Values.replicaCount) }}{{ if . }} {{ end }}{{ include "troupe.fullname" $ }}-{{ . }}.{{ include "troupe.domain" $ }}{{ end }}
+{{/* The names in a certificate of the nodes. */}}
+{{- define "troupe.dnsNames" -}}
+{{- $name := include "troupe.fullname" . -}}
+- "*.{{ include "troupe.domain" . }}"
+- {{ quote $name }}
+- {{ $name }}.{{ .Release.Namespace }}
+- {{ $name }}.{{ .Release.Namespace }}.svc
+- {{ $name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- range .Values.tls.certManager.extraDnsNames }}
+- {{ quote . }}
+{{- end }}
 {{- end }}
 
 {{- define "troupe.instance" -}}
@@ -45,11 +53,32 @@ app.kubernetes.io/component: node
 {{- toJson $labels }}
 {{- end }}
 
-{{/* Takes a list of the root context, the suffix of the name, and further maps of labels. */}}
+{{/* Takes a list of the root context and further maps of annotations. */}}
+{{- define "troupe.annotations" -}}
+{{- $annotations := dict }}
+{{- range append (rest .) (first .).Values.commonAnnotations }}{{ $annotations = merge $annotations (include "troupe.strings" . | fromJson) }}{{ end }}
+{{- toJson $annotations }}
+{{- end }}
+
+{{/* Takes a map with the context `root`, and optionally the `suffix` of the name, a `namespace`, `labels` and `annotations`. */}}
 {{- define "troupe.metadata" -}}
-name: {{ print (include "troupe.fullname" (first .)) (index . 1) | quote }}
-namespace: {{ (first .).Release.Namespace | quote }}
-labels: {{ include "troupe.labels" (prepend (rest (rest .)) (first .)) }}
+name: {{ print (include "troupe.fullname" .root) (.suffix | default "") | quote }}
+namespace: {{ .namespace | default .root.Release.Namespace | quote }}
+labels: {{ include "troupe.labels" (list .root .labels) }}
+annotations: {{ include "troupe.annotations" (list .root .annotations) }}
+{{- end }}
+
+{{/* Takes a list of the root context and a value, which may contain templates as in Bitnami's charts. */}}
+{{- define "troupe.render" -}}
+{{ tpl (kindIs "string" (last .) | ternary (last .) (toYaml (last .))) (first .) }}
+{{- end }}
+
+{{/* A quantity of Kubernetes, such as 1.5Gi, in bytes. */}}
+{{- define "troupe.bytes" -}}
+{{- $text := include "troupe.value" . }}
+{{- $unit := regexFind "[kKMGT]i?$" $text }}
+{{- $factors := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- mulf (trimSuffix $unit $text) (get $factors $unit) | int64 }}
 {{- end }}
 
 {{- define "troupe.serviceAccount" -}}
@@ -58,7 +87,14 @@ labels: {{ include "troupe.labels" (prepend (rest (rest .)) (first .)) }}
 
 {{/* The container's ports for clients, by name. */}}
 {{- define "troupe.clientPorts" -}}
-{{ if not .Values.service.disableBaseClientPort }}client: 2181{{ end }}
-{{ if .Values.tls.client.enabled }}tls: 3181{{ end }}
+{{ if not .Values.service.disableBaseClientPort }}client: {{ (.Values.containerPorts).client | default 2181 }}{{ end }}
+{{ if .Values.tls.client.enabled }}tls: {{ (.Values.containerPorts).tls | default 3181 }}{{ end }}
 {{ if .Values.actorPort.enabled }}actor: 4181{{ end }}
+{{- end }}
+
+{{/* Not empty if all pods of the namespace may connect. As in Bitnami's chart, allowExternal=false admits only labelled pods. */}}
+{{- define "troupe.admitsNamespace" -}}
+{{- with .Values.networkPolicy }}
+{{- if kindIs "bool" .allowSameNamespace | ternary .allowSameNamespace (not (kindIs "bool" .allowExternal)) }}true{{ end }}
+{{- end }}
 {{- end }}

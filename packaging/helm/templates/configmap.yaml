@@ -1,10 +1,11 @@
+{{- /* The pods follow these files while they run. Pods of the chart of 0.4.0 read a ConfigMap without the suffix, which must not change. */}}
+{{- $ports := include "troupe.clientPorts" . | fromYaml }}
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "troupe.metadata" (list . "") | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" . "suffix" "-members") | nindent 2 }}
 data:
-  node.conf: | {{- include "troupe.config" . | nindent 4 }}
-  # For troupe-pod. Unlike the arguments of a pod, these change together with node.conf.
-  first-node: {{ include "troupe.hosts" . | splitList " " | first }}:{{ .Values.tls.client.enabled | ternary 3181 2181 }}
+  size: {{ int .Values.replicaCount | quote }}
+  first-node: {{ include "troupe.fullname" . }}-0.{{ include "troupe.domain" . }}:{{ $ports.tls | default $ports.client }}
   {{- if and (eq (int .Values.replicaCount) 1) (not (.Values.mirror).servers) (not (include "troupe.config" . | contains "\nauto-bootstrap = false")) }}
   single-node: ""
   {{- end }}

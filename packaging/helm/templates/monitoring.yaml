@@ -2,8 +2,9 @@
 {{- if .serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata: {{- include "troupe.metadata" (list $ "" .serviceMonitor.additionalLabels) | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" $ "labels" .serviceMonitor.additionalLabels "namespace" .serviceMonitor.namespace) | nindent 2 }}
 spec:
+  namespaceSelector: {matchNames: [{{ quote $.Release.Namespace }}]}
   selector:
     matchLabels: {{- include "troupe.selector" $ | nindent 6 }}
   endpoints:
@@ -18,14 +19,14 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata: {{- include "troupe.metadata" (list $ "" .prometheusRule.additionalLabels) | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" $ "labels" .prometheusRule.additionalLabels "namespace" .prometheusRule.namespace) | nindent 2 }}
 spec: {{- $.Files.Get "files/alerts.yml" | nindent 2 }}
 {{- end }}
 {{- if .dashboard.enabled }}
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "troupe.metadata" (list $ "-dashboard" .dashboard.labels) | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" $ "suffix" "-dashboard" "labels" .dashboard.labels) | nindent 2 }}
 data:
   troupe.json: {{ $.Files.Get "files/dashboard.json" | toJson }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- if .Values.pdb.create }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {{- include "troupe.metadata" (list . "") | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" .) | nindent 2 }}
 spec:
   maxUnavailable: {{ .Values.pdb.maxUnavailable }}
   selector:

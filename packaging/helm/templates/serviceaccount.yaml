@@ -5,5 +5,5 @@ metadata:
   name: {{ include "troupe.serviceAccount" . }}
   namespace: {{ quote .Release.Namespace }}
   labels: {{ include "troupe.labels" (list .) }}
-  annotations: {{ include "troupe.strings" .Values.serviceAccount.annotations }}
+  annotations: {{ include "troupe.annotations" (list . .Values.serviceAccount.annotations) }}
 {{- end }}

@@ -1,11 +1,14 @@
+{{- /* The selectors also match the pods of Bitnami's chart, which keep their clients if its StatefulSet refuses to be replaced. */}}
 {{- $ports := include "troupe.clientPorts" . | fromYaml }}
 apiVersion: v1
 kind: Service
-metadata: {{- include "troupe.metadata" (list . "") | nindent 2 }}
-  annotations: {{ include "troupe.strings" .Values.service.annotations }}
+metadata: {{- include "troupe.metadata" (dict "root" . "annotations" .Values.service.annotations) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
-  selector: {{- include "troupe.selector" . | nindent 4 }}
+  {{- if and (eq .Values.service.type "LoadBalancer") .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson .Values.service.loadBalancerSourceRanges }}
+  {{- end }}
+  selector: {{- include "troupe.instance" . | nindent 4 }}
   ports:
     {{- range $name, $_ := $ports }}
     - {name: tcp-{{ $name }}, port: {{ index $.Values.service.ports $name }}, targetPort: {{ $name }}}
@@ -13,12 +16,12 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: {{- include "troupe.metadata" (list . "-headless" (dict "app.kubernetes.io/component" "node")) | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" . "suffix" "-headless" "labels" (dict "app.kubernetes.io/component" "node")) | nindent 2 }}
 spec:
   clusterIP: None
   # Pods that are not ready need names too, because they must connect to elect a leader.
   publishNotReadyAddresses: true
-  selector: {{- include "troupe.selector" . | nindent 4 }}
+  selector: {{- include "troupe.instance" . | nindent 4 }}
   ports:
     - {name: tcp-peer, port: 2681}
     {{- range $name, $port := $ports }}

@@ -1,22 +1,51 @@
 {{- $selector := include "troupe.selector" . | fromYaml }}
 {{- $nodes := dict "matchLabels" $selector }}
+{{- $diagnostic := (.Values.diagnosticMode).enabled }}
+{{- $restores := and (.Values.restore).from (not $diagnostic) }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "troupe.metadata" (list . "") | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" .) | nindent 2 }}
 spec:
   serviceName: {{ include "troupe.fullname" . }}-headless
   replicas: {{ .Values.replicaCount }}
   # The first start of an ensemble needs all voters. Updates still go one by one.
   podManagementPolicy: Parallel
+  # If Kubernetes added this default itself, Helm could not replace it with OnDelete later.
+  updateStrategy: {{ .Values.updateStrategy | default (dict "type" "RollingUpdate" "rollingUpdate" (dict "partition" 0)) | toJson }}
   selector: {{ toJson $nodes }}
+  # Nothing in here depends on replicaCount, so scaling restarts no pod.
   template:
     metadata:
       labels: {{ include "troupe.labels" (list . $selector .Values.podLabels) }}
-      {{- $checksum := print (include "troupe.config" .) (include "troupe.jaas" .) | sha256sum }}
-      annotations: {{ merge (dict "checksum/config" $checksum) (include "troupe.strings" .Values.podAnnotations | fromJson) | toJson }}
+      annotations: {{ merge (include "troupe.strings" .Values.podAnnotations | fromJson) (dict "kubectl.kubernetes.io/default-container" "troupe") | toJson }}
     spec:
-      {{- include "troupe.pod" (list . (include "troupe.secrets" . | fromYaml)) | nindent 6 }}
+      serviceAccountName: {{ include "troupe.serviceAccount" . }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      {{- with concat ((.Values.global).imagePullSecrets | default list) .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - {{ kindIs "string" . | ternary (dict "name" .) . | toJson }}
+        {{- end }}
+      {{- end }}
+      {{- if .Values.podSecurityContext.enabled }}
+      securityContext: {{ include "troupe.securityContext" (list . .Values.podSecurityContext) }}
+      {{- end }}
+      {{- range $key := list "nodeSelector" "tolerations" "priorityClassName" }}
+      {{- with index $.Values $key }}
+      {{ $key }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {}}
         - {name: node-config, emptyDir: {}}
+        - {name: config, configMap: {name: {{ include "troupe.fullname" . }}-members}}
+        {{- range $name, $secret := include "troupe.secrets" . | fromYaml }}
+        - {name: {{ $name }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0440}}
+        {{- end }}
+        {{- if not .Values.persistence.enabled }}
+        - {name: data, emptyDir: {}}
+        {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
@@ -42,10 +71,15 @@ spec:
           whenUnsatisfiable: {{ eq .Values.zoneSpreadPreset "hard" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector: {{ toJson $nodes }}
       {{- end }}
-      {{- if (.Values.restore).from }}
+      {{- if or $restores .Values.initContainers }}
       initContainers:
+      {{- end }}
+      {{- with .Values.initContainers }}
+        {{- include "troupe.render" (list $ .) | nindent 8 }}
+      {{- end }}
+      {{- if $restores }}
         - name: restore
-          {{- include "troupe.nodeContainer" . | nindent 10 }}
+          {{- include "troupe.container" . | nindent 10 }}
           args:
             - restore
             - --once
@@ -63,33 +97,41 @@ spec:
       {{- end }}
       containers:
         - name: troupe
-          {{- include "troupe.nodeContainer" . | nindent 10 }}
-          args: [node]
+          {{- include "troupe.container" . | nindent 10 }}
           ports:
             - {name: peer, containerPort: 2681}
             - {name: metrics, containerPort: 9141}
             {{- range $name, $port := include "troupe.clientPorts" . | fromYaml }}
             - {name: {{ $name }}, containerPort: {{ $port }}}
             {{- end }}
+          {{- if $diagnostic }}
+          args:
+            - run
+            {{- range concat (.Values.diagnosticMode.command | default (list "sleep")) (dig "args" (list "infinity") .Values.diagnosticMode) }}
+            - {{ toString . | quote }}
+            {{- end }}
+          {{- else }}
+          args: [node]
           # An update ignores the disruption budget, so the pod itself waits until the quorum can do without it.
           lifecycle:
             preStop:
               exec: {command: [/usr/share/troupe/container/troupe-pod, hold]}
           # A large tree can take minutes to load.
-          startupProbe:
-            httpGet: {path: /healthz, port: metrics}
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 900
+          {{- with include "troupe.probe" (list .Values.startupProbe "/healthz" (dict "periodSeconds" 2 "failureThreshold" 900)) }}
+          startupProbe: {{ . }}
+          {{- end }}
           # A node without a quorum is alive but not ready.
-          livenessProbe:
-            httpGet: {path: /healthz, port: metrics}
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
-            periodSeconds: 2
-            timeoutSeconds: 5
+          {{- with include "troupe.probe" (list .Values.livenessProbe "/healthz" (dict "failureThreshold" 6)) }}
+          livenessProbe: {{ . }}
+          {{- end }}
+          {{- with include "troupe.probe" (list .Values.readinessProbe "/readyz" (dict "periodSeconds" 2)) }}
+          readinessProbe: {{ . }}
+          {{- end }}
+          {{- end }}
+        {{- with .Values.sidecars }}
+        {{- include "troupe.render" (list $ .) | nindent 8 }}
+        {{- end }}
+  {{- if .Values.persistence.enabled }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -102,3 +144,4 @@ spec:
         {{- with coalesce (.Values.global).storageClass .Values.persistence.storageClass (.Values.global).defaultStorageClass }}
         storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
+  {{- end }}

@@ -1,0 +1,4 @@
+{{- range .Values.extraDeploy }}
+---
+{{ include "troupe.render" (list $ .) }}
+{{- end }}
