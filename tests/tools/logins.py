@@ -65,11 +65,11 @@ class Kerberos(ZooCfgTest):
         self.assert_owned_by_ann("/kazoo")
         self.assertNotEqual(self.shell("ls", "/")[0], 0)
 
-    @unittest.skipUnless(shutil.which("java") and os.path.exists(ZOOKEEPER_JAR), "needs java and Debian's package zookeeper")
     def test_a_keytab_is_enough_without_a_jaas_file(self):
         self.standalone("", f"--set=kerberos-keytab={self.kdc.keytab('zookeeper/localhost')}", "--set=enforce-auth-schemes=sasl")
         self.assertIn(f"sasl: {self.ANN}", self.as_ann("whoami")[1])
 
+    @unittest.skipUnless(shutil.which("java") and os.path.exists(ZOOKEEPER_JAR), "needs java and Debian's package zookeeper")
     def test_the_java_client_logs_in(self):
         self.start()
         classes = [ZOOKEEPER_JAR, *(f"/usr/share/java/{name}.jar" for name in ("zookeeper-jute", "slf4j-api", "slf4j-simple", "commons-cli")),
