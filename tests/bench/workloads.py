@@ -2,6 +2,7 @@
 import argparse
 import os
 import re
+import statistics
 import sys
 
 import servers
@@ -34,6 +35,7 @@ def arguments(words):
                                      description="Models of applications, on one server with limited memory and bandwidth. Needs root.")
     parser.add_argument("workloads", nargs="*", metavar="WORKLOAD", default=list(WORKLOADS), help="from the list below (all)")
     parser.add_argument("--write", action="store_true", help="update docs/benchmarks.md after each workload")
+    parser.add_argument("--runs", type=int, default=3, choices=range(1, 21), metavar="N", help="on new servers; the median counts (3)")
     parser.add_argument("--scale", type=float, default=1, help="factor for the numbers of znodes, sessions and requests (1)")
     parser.add_argument("--rounds", type=int, default=1, choices=range(1, 21), metavar="N", help="rounds after the set-up, up to 20 (1)")
     parser.add_argument("--warmup", type=float, default=10, metavar="SECONDS", help="of ZooKeeper, before each workload (10)")
@@ -84,6 +86,14 @@ def attempt(kind, name, how):
         return None
 
 
+def median_run(runs: list[dict | None]) -> dict | None:
+    """The median of each figure. One failed run or lost connection must show, however good the other runs are."""
+    if None in runs:
+        return None
+    medians = {key: None if runs[0][key] is None else statistics.median(run[key] for run in runs) for key in runs[0]}
+    return medians | {"connections": max(run["connections"] for run in runs)}
+
+
 def main(words):
     how = arguments(words)
     kinds = [kind for kind in (workload_runs.Troupe, workload_runs.ZooKeeper) if how.only in (None, kind.name.lower())]
@@ -97,7 +107,8 @@ def main(words):
     failed = []
     with servers.Machine(1, with_zookeeper=False):
         for name in how.workloads:
-            runs = [attempt(kind, name, how) for kind in kinds]
+            turns = [[attempt(kind, name, how) for kind in kinds] for _ in range(how.runs)]
+            runs = [median_run(list(side)) for side in zip(*turns)]
             row = cells(name, runs, beside_zookeeper=not (how.only or how.against))
             show([*row[:-1], " / ".join(tables.text_of(run and run["generator"]) for run in runs), row[-1]])
             if how.write:

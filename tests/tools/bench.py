@@ -116,10 +116,16 @@ class Workloads(unittest.TestCase):
         self.assertIn("| all |\n| yarn | 2 / 2 | 3 / 10 | 100 / 200 | 50 / 50 | 1 / 0 | 90 / 90 | CPU, connections |\n", both)
         self.assertNotIn("yarn", workloads.written(text, solr, "another CPU"))
 
+    def test_the_median_hides_neither_a_failed_run_nor_a_lost_connection(self):
+        runs = [{"time": 9, "disk": None, "connections": 0}, {"time": 1, "disk": None, "connections": 4},
+                {"time": 2, "disk": None, "connections": 0}]
+        self.assertEqual(workloads.median_run(runs), {"time": 2, "disk": None, "connections": 4})
+        self.assertIsNone(workloads.median_run([*runs, None]))
+
     def test_the_smallest_form_of_each_application(self):
         names = [name for name in workloads.WORKLOADS if "-" not in name]
         done = subprocess.run(
-            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "workloads", "--only=troupe", "--scale=0.002", *names],
+            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "workloads", "--only=troupe", "--runs=1", "--scale=0.002", *names],
             env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), capture_output=True, text=True, timeout=400)
         if "cannot create a network namespace" in done.stderr:
             self.skipTest("no right to a network of one's own")
