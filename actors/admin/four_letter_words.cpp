@@ -225,7 +225,7 @@ std::string print_dirs(const word_input& in) {
 /// For `troupe status`.
 std::string print_diag(const word_input& in) {
   const auto now = in.node.stats.status.get();
-  return (now ? encoded_status(*now) : "The node is starting.") + "\n";
+  return (now ? encoded_status(*now, in.node.stats) : "The node is starting.") + "\n";
 }
 
 std::string print_conf(const word_input& in) { return conf_text(in.node.current_conf()); }

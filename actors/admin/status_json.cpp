@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "actors/admin/node_stats.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
 #include "base/printable.hpp"
@@ -144,6 +145,12 @@ std::string status_json(const status::ensemble_status& now) {
   return printable_json(to.dump(-1, ' ', false, status_value::error_handler_t::replace));
 }
 
-std::string encoded_status(const status::ensemble_status& now) { return to_base64(status::encode(now).view()); }
+std::string encoded_status(status::ensemble_status now, const node_stats& stats) {
+  if (auto* own = now.view.find(now.view.self); own != nullptr && own->report && own->report->has_leader()) {
+    own->report->zxid = stats.zxid;
+    own->report->sessions = stats.sessions;
+  }
+  return to_base64(status::encode(now).view());
+}
 
 }  // namespace troupe::admin

@@ -5,11 +5,15 @@
 
 #include "cluster/status/ensemble_status.hpp"
 
+namespace troupe {
+struct node_stats;
+}
+
 namespace troupe::admin {
 
 std::string status_json(const status::ensemble_status&);
 
-/// An EnsembleStatus of schema/status.capnp, in base64.
-std::string encoded_status(const status::ensemble_status&);
+/// An EnsembleStatus of schema/status.capnp, in base64. The node's own zxid and sessions are those of this moment.
+std::string encoded_status(status::ensemble_status, const node_stats&);
 
 }  // namespace troupe::admin

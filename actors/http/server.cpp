@@ -238,7 +238,7 @@ struct server::impl {
     const auto now = of_node.stats->status.get();
     if (!now) return error_response(503, "the node is starting: try again");
     if (!asked.parameters.contains("encoded")) return {200, json_type, admin::status_json(*now)};
-    return {200, json_type, nlohmann::ordered_json{{"encoded", admin::encoded_status(*now)}}.dump()};
+    return {200, json_type, nlohmann::ordered_json{{"encoded", admin::encoded_status(*now, *of_node.stats)}}.dump()};
   }
 
   admin::node_view view() const {

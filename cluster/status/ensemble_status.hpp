@@ -12,6 +12,11 @@
 
 namespace troupe::status {
 
+inline bool is_wildcard(const endpoint& address) { return address.host == "0.0.0.0" || address.host == "::"; }
+
+/// Only `troupe status` knows this, and only of the nodes in a directory of `troupe up`.
+enum class process_state : std::uint8_t { unknown, stopped, hangs, answers };
+
 struct node_entry {
   node_id id = 0;
   bool connected = false;               ///< to the viewing node, which is connected to itself
@@ -22,7 +27,7 @@ struct node_entry {
   std::optional<node_report> report{};  ///< nothing: it is not connected, or its release sends no reports
   std::int64_t report_age_ms = 0;
   std::optional<deployment> deployed{};  ///< from its last report, however old
-  bool hangs = false;                    ///< `troupe status` has found its process, which does not answer
+  process_state process = process_state::unknown;
 };
 
 struct ensemble_view {

@@ -69,8 +69,8 @@ finding misplaced_node(const ensemble_view& view, const node_report& report) {
       "node-misplaced", severity::warning, report.id,
       name + " runs on another data directory than the member last had, and does not answer at the member's address, " +
           expected};
-  const bool is_wildcard_host = report.listed_at.host == "0.0.0.0" || report.listed_at.host == "::";
-  const bool is_elsewhere = report.listed_at.port != 0 && !is_wildcard_host && report.listed_at != report.expected_at;
+  const bool is_elsewhere =
+      report.listed_at.port != 0 && !is_wildcard(report.listed_at) && report.listed_at != report.expected_at;
   if (!is_elsewhere)
     found.remedies.push_back(
         {"If this machine has that address, let the other nodes connect to it: check DNS and the firewall."});

@@ -323,7 +323,7 @@ finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
   if (view.report_of(id) != nullptr) return found;
-  if (!hangs(view, id)) found.remedies.push_back(restart_hanging_node(view, id));
+  if (process_of(view, id) == process_state::unknown) found.remedies.push_back(restart_hanging_node(view, id));
   if (!view.is_serving() && view.is_mirroring()) {  // Mirrors refuse membership changes.
     found.remedies.push_back({"If its machine is gone for good, start a replacement with an empty data directory."});
     return found;
@@ -429,7 +429,10 @@ void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voter
 
 }  // namespace
 
-bool hangs(const ensemble_view& view, node_id id) { return view.find(id) != nullptr && view.find(id)->hangs; }
+process_state process_of(const ensemble_view& view, node_id id) {
+  const auto* node = view.find(id);
+  return node != nullptr ? node->process : process_state::unknown;
+}
 
 void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& ids, std::vector<remedy>& to) {
   std::map<std::string, std::vector<node_id>> by_command;
@@ -439,7 +442,7 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
       to.push_back(excluded->remedies.front());
     else if (is_outgrown(view, id) && view.is_down(id))
       to.push_back(raise_memory(view, id));
-    else if (hangs(view, id))
+    else if (process_of(view, id) == process_state::hangs)
       to.push_back(restart_hanging_node(view, id));
     else
       (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
@@ -451,11 +454,14 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
                   {action::start_nodes, running}});
   }
   for (const auto& [command, nodes] : by_command) {
-    to.push_back({"Start " + nodes_text(nodes) + (nodes.size() == 1 ? ". If it runs" : ". If they run") +
-                      " already, check the server log and the network, and that all nodes have the same peer TLS "
-                      "settings, secret and ensemble id. Restart a process that does not answer.",
-                  command,
-                  {action::start_nodes, nodes}});
+    auto text = "Start " + nodes_text(nodes) + ".";
+    if (!std::ranges::all_of(nodes, [&](node_id id) { return process_of(view, id) == process_state::stopped; })) {
+      text += nodes.size() == 1 ? " If it runs" : " If they run";
+      text +=
+          " already, check the server log and the network, and that all nodes have the same peer TLS settings, secret "
+          "and ensemble id. Restart a process that does not answer.";
+    }
+    to.push_back({std::move(text), command, {action::start_nodes, nodes}});
   }
 }
 

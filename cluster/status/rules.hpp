@@ -33,7 +33,7 @@ remedy repair_checkpoint_volume(const ensemble_view&, node_id);
 /// A node on which commands for the whole ensemble can run: the viewing node, or else one that has reported.
 node_id command_node(const ensemble_view&);
 
-bool hangs(const ensemble_view&, node_id);
+process_state process_of(const ensemble_view&, node_id);
 /// The node has too little memory for the tree, so it would stop again after a start.
 bool is_outgrown(const ensemble_view&, node_id);
 

@@ -11,8 +11,7 @@ namespace {
 
 /// A node that listens on all addresses is reached at the host of its peer address.
 endpoint reachable_address(endpoint address, const zab::member* member) {
-  const bool is_wildcard = address.host == "0.0.0.0" || address.host == "::";
-  if (is_wildcard && member != nullptr && member->address.port != 0) address.host = member->address.host;
+  if (is_wildcard(address) && member != nullptr && member->address.port != 0) address.host = member->address.host;
   return address;
 }
 

@@ -1,10 +1,13 @@
 #include "simulator/checks/gray_failure_check.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/text.hpp"
 #include "cluster/health/transfer_policy.hpp"
 #include "cluster/status/findings.hpp"
+#include "cluster/status/survey_merge.hpp"
 #include "cluster/status/wording.hpp"
 #include "simulator/checks/remedy_check.hpp"
 
@@ -84,6 +87,21 @@ void gray_failure_check::check_findings() {
   }
 }
 
+/// `troupe status` reaches the client ports on all sides of a partition, so it must know the truth.
+void gray_failure_check::check_survey() {
+  std::vector<status::node_answer> answers;
+  for (const auto id : running_members()) answers.push_back({.id = id, .status = *nodes_.at(id).stats->status.get()});
+  if (answers.empty()) return;
+  const auto view = status::merge_answers({}, answers).view;
+  if (view.leader() != nodes_.leader())
+    world_.breach("status_is_true", fmt::format("the survey names leader {}, not {}", view.leader(), nodes_.leader()));
+  for (const auto id : running_members()) {
+    if (view.report_of(id) == nullptr) world_.breach("status_is_true", "the survey lacks " + status::node_text(id));
+    if (status::safe_to_stop(view, id).safe && (nodes_.leader() == 0 || !survives_loss_of(id)))
+      world_.breach("safe_to_stop", "the survey calls " + status::node_text(id) + " safe to stop");
+  }
+}
+
 void gray_failure_check::check_safe_to_stop() {
   std::vector<node_id> safe;
   for (const auto viewer : running_members()) {
@@ -138,6 +156,7 @@ void gray_failure_check::run() {
     world_.breach("connected_majority_serves", "a fully connected majority commits no write");
   let_status_settle();
   check_findings();
+  check_survey();
   check_safe_to_stop();
   remedy_check(world_, nodes_, step_, nullptr).follow_findings();
 }

@@ -28,6 +28,7 @@ class gray_failure_check : last_phase {
 
   void break_ensemble();
   void check_findings();
+  void check_survey();
   void check_safe_to_stop();
   void check_stalled_checkpoint();
 

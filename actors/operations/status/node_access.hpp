@@ -31,6 +31,4 @@ class node_access {
   virtual std::int64_t now_ms() = 0;
 };
 
-inline bool is_wildcard(const endpoint& address) { return address.host == "0.0.0.0" || address.host == "::"; }
-
 }  // namespace troupe::operations

@@ -49,23 +49,35 @@ std::optional<probed_node> probe(node_access& access, const endpoint& port, cons
   return report;
 }
 
-void add_metrics(node_access& access, const endpoint& port, probed_node& report) {
+status::node_report report_from_metrics(node_access& access, const endpoint& port, node_id id) {
   const auto answer = access.ask(port, "mntr").value_or("");
   const auto metric = [&](const char* name) -> std::optional<std::int64_t> {
     const auto text = value_of(answer, std::string("zk_") + name + "\t");
     if (text.empty()) return std::nullopt;
     return std::strtoll(text.c_str(), nullptr, 10);
   };
+  status::node_report report{.id = id, .known_level = 0};
   const auto sessions = metric("global_sessions");
-  if (!sessions) return;
+  if (!sessions) return report;
   report.sessions = static_cast<std::uint64_t>(*sessions);
   report.epoch = static_cast<epoch_t>(metric("current_epoch").value_or(0));
   // The first release has no metrics of feature levels.
   report.ensemble_level = static_cast<level_t>(metric("ensemble_level").value_or(first_level));
   report.known_level = static_cast<level_t>(metric("known_level").value_or(first_level));
-  report.backup_age_ms = metric("backup_age");
-  report.backup_proven_age_ms = metric("backup_proven_age");
-  if (metric("backup_late") == 1) report.backup_late_ms = metric("backup_lag");
+  const auto backup_age_ms = metric("backup_age");
+  if (!backup_age_ms) return report;
+  auto& backups = report.backups.emplace();
+  backups.worker = id;
+  if (*backup_age_ms >= 0) {
+    backups.archive.base_name = "unknown";
+    backups.archive.base_ms = access.now_ms() - *backup_age_ms;
+  }
+  if (const auto age_ms = metric("backup_proven_age").value_or(-1); age_ms >= 0)
+    backups.archive.verified_ms = access.now_ms() - age_ms;
+  backups.late = metric("backup_late") == 1;
+  backups.active = backups.late;  // In release 0.2, only the node that takes the backups knows that they are late.
+  if (backups.late) backups.lag_ms = metric("backup_lag").value_or(0);
+  return report;
 }
 
 std::optional<node_identity> identify(node_access& access, const endpoint& port) {

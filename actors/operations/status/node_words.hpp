@@ -9,21 +9,15 @@ namespace troupe::operations {
 struct probed_node {
   status::node_role role = status::node_role::unknown;
   std::int64_t zxid = 0;
-  epoch_t epoch = 0;                      ///< of the leader that it leads or follows
-  std::optional<std::uint64_t> sessions;  ///< of the ensemble, as this node knows them
-  level_t ensemble_level = 0;
-  level_t known_level = 0;  ///< 0: unknown
-  /// Of the newest backup, and of the last restore test; -1: there is none. Nothing: no backups are taken.
-  std::optional<std::int64_t> backup_age_ms, backup_proven_age_ms;
-  std::optional<std::int64_t> backup_late_ms;  ///< the lag of the repository, if it is late
 };
 
 /// Nothing unless the node serves: `srvr` has a Mode line.
 std::optional<probed_node> probe(node_access&, const endpoint&);
 /// Also checks that `conf` has the node's data directory, because another node may have taken the port.
 std::optional<probed_node> probe(node_access&, const endpoint&, const std::string& data_dir);
-/// Adds what `mntr` has.
-void add_metrics(node_access&, const endpoint&, probed_node&);
+
+/// A report with what `mntr` has. Its `known_level` is 0 if the node does not serve, or does not allow that word.
+status::node_report report_from_metrics(node_access&, const endpoint&, node_id);
 
 struct node_identity {
   node_id id = 0;                    ///< 0: the node does not allow `conf`

@@ -1,13 +1,12 @@
 #include "actors/operations/status/status_survey.hpp"
 
 #include <algorithm>
-#include <tuple>
+#include <set>
 
+#include "actors/operations/status/node_question.hpp"
 #include "actors/operations/status/node_words.hpp"
-#include "base/base64.hpp"
 #include "base/text.hpp"
 #include "cluster/members/addresses.hpp"
-#include "cluster/status/codec.hpp"
 #include "cluster/status/fresh_reports.hpp"
 #include "cluster/status/wording.hpp"
 
@@ -15,254 +14,7 @@ namespace troupe::operations {
 
 namespace {
 
-using optional_status = std::optional<status::ensemble_status>;
-
-constexpr level_t status_level = level_since("Hello.version: accepts the frames of status.capnp");
-
-optional_status decode_fetched(const std::string& text) {
-  const auto bytes = from_base64(text);
-  if (!bytes || bytes->empty()) return std::nullopt;
-  try {
-    auto fetched = status::decode_status(shared_bytes::copy_of(*bytes));
-    if (fetched.view.report_of(fetched.view.self) != nullptr) return fetched;
-  } catch (const std::exception&) {
-    // Whatever listens at this port is not a node.
-  }
-  return std::nullopt;
-}
-
-/// A node of an earlier release would count the unknown word as a malformed request, so `probed` rules those out first.
-optional_status fetch_by_word(node_access& access, const endpoint& port, const std::optional<probed_node>& probed) {
-  if (probed && probed->known_level != 0 && probed->known_level < status_level) return std::nullopt;
-  const auto answer = access.ask(port, "diag");
-  return answer ? decode_fetched(*answer) : std::nullopt;
-}
-
-/// For a node whose `four-letter-words` lacks `diag`, or whose only client port needs a certificate.
-optional_status fetch_by_http(node_access& access, const http_port& port) {
-  const auto answer = port.where.port != 0 ? access.get_status(port) : std::nullopt;
-  return answer ? decode_fetched(*answer) : std::nullopt;
-}
-
-/// A leader knows most, then a follower, then the node with the most connections.
-bool knows_more(const status::ensemble_view& view, const status::ensemble_view& than) {
-  const auto rank = [](const status::ensemble_view& one) {
-    const auto& own = *one.report_of(one.self);
-    return std::tuple(own.leads(), own.has_leader(),
-                      std::ranges::count(one.nodes, true, &status::node_entry::connected));
-  };
-  return rank(view) > rank(than);
-}
-
-bool keep_better(optional_status& best, const optional_status& other) {
-  if (!other || (best && !knows_more(other->view, best->view))) return false;
-  best = other;
-  return true;
-}
-
-status::node_entry& entry_for(status::ensemble_view& view, node_id id) {
-  if (auto* known = view.find(id)) return *known;
-  const auto place = std::ranges::upper_bound(view.nodes, id, {}, &status::node_entry::id);
-  return *view.nodes.insert(place, {.id = id});
-}
-
-/// Until a node has been asked, nothing says that it is down.
-status::ensemble_status status_without_reports(const std::string& name, const zab::membership& members,
-                                               std::int64_t now_ms) {
-  status::ensemble_status made;
-  made.view.name = name;
-  made.view.now_ms = now_ms;
-  made.view.members = members;
-  for (const auto& member : members.members) {
-    auto& entry = entry_for(made.view, member.id);
-    entry.connected = true;
-    entry.client_address = member.clients;
-    if (is_wildcard(member.clients)) entry.client_address.host = member.address.host;
-  }
-  return made;
-}
-
-/// What the other nodes report about this node is out of date.
-void mark_unreachable(status::ensemble_view& view, node_id id, const std::string& problem) {
-  for (auto& node : view.nodes) {
-    if (!node.report) continue;
-    std::erase_if(node.report->learners, [&](const auto& learner) { return learner.id == id; });
-    for (auto& link : node.report->links)
-      if (link.peer == id) link.connected = false;
-    if (node.report->leader == id) node.report->leader = 0;
-  }
-  auto& entry = entry_for(view, id);
-  entry.connected = false;
-  entry.connection_problem = problem;
-  entry.report.reset();
-}
-
-backup::status backups_in(const probed_node& probed, node_id id, std::int64_t now_ms) {
-  backup::status state;
-  state.worker = id;
-  if (const auto age_ms = probed.backup_age_ms.value_or(-1); age_ms >= 0) {
-    state.archive.base_name = "unknown";
-    state.archive.base_ms = now_ms - age_ms;
-  }
-  if (const auto age_ms = probed.backup_proven_age_ms.value_or(-1); age_ms >= 0)
-    state.archive.verified_ms = now_ms - age_ms;
-  state.late = probed.backup_late_ms.has_value();
-  state.active = state.late;  // of release 0.2, only the node that takes the backups knows that they are late
-  state.lag_ms = probed.backup_late_ms.value_or(0);
-  return state;
-}
-
-/// The answers to `srvr` and `mntr` are newer than any report. `probed`: nothing if the node does not serve.
-void apply_probe(status::ensemble_view& view, node_id id, const std::optional<probed_node>& probed) {
-  auto& entry = entry_for(view, id);
-  auto report = entry.report.value_or(status::node_report{.id = id, .known_level = 0});
-  if (report.role != status::node_role::mirror) report.role = probed ? probed->role : status::node_role::looking;
-  if (report.leads()) report.leader = id;
-  if (probed) {
-    report.zxid = probed->zxid;
-    if (probed->known_level != 0 || probed->epoch != 0) report.epoch = probed->epoch;
-    report.sessions = probed->sessions.value_or(report.sessions);
-  }
-  if (probed && probed->known_level != 0) {
-    entry.known_level = probed->known_level;
-    report.known_level = probed->known_level;
-    report.ensemble_level = probed->ensemble_level;
-  }
-  if (!report.is_complete() && probed) {
-    report.last_logged = probed->zxid;
-    if (probed->backup_age_ms) report.backups = backups_in(*probed, id, view.now_ms);
-  }
-  entry.report = std::move(report);
-  entry.report_age_ms = 0;
-}
-
-// ---- a directory of `troupe up`
-
-struct local_answers {
-  std::optional<probed_node> probed;
-  optional_status fetched;
-  bool answers = false;
-};
-
-local_answers ask_local_node(node_access& access, const configured_node& node) {
-  local_answers got;
-  if (node.pid == 0) return got;
-  const auto& port = node.port;
-  got.probed = probe(access, port, node.deployed.data_dir);
-  if (got.probed) add_metrics(access, port, *got.probed);
-  got.answers = got.probed || access.ask(port, "srvr");
-  if (!got.answers) return got;
-  got.fetched = fetch_by_word(access, port, got.probed);
-  if (!got.fetched) got.fetched = fetch_by_http(access, node.http);
-  // Another node may have taken the port.
-  if (got.fetched && got.fetched->view.report_of(got.fetched->view.self)->deployed.pid != node.pid) got.fetched.reset();
-  return got;
-}
-
-// ---- any ensemble, by its client ports
-
-std::optional<probed_node> probe_with_metrics(node_access& access, const endpoint& port) {
-  auto probed = probe(access, port);
-  if (probed) add_metrics(access, port, *probed);
-  return probed;
-}
-
-/// Asks the nodes that have sent no report: those of earlier releases, or all if no node has given its status.
-void probe_unreported_nodes(status::ensemble_view& view, node_access& access) {
-  std::map<node_id, std::string> silent;
-  for (const auto& entry : view.nodes) {
-    const auto port = entry.client_address;
-    if (entry.report || !entry.connected || port.port == 0) continue;
-    const auto* member = view.members.find(entry.id);
-    const bool is_remote = member != nullptr && member->address.port != 0 && !is_loopback(member->address.host);
-    const auto identity = identify(access, port);
-    // A node that listens on loopback only cannot be asked from another machine: the answer would be that machine's.
-    if (identity && identity->id != 0 ? identity->id != entry.id : is_remote && is_loopback(port.host)) continue;
-    if (identity)
-      apply_probe(view, entry.id, probe_with_metrics(access, port));
-    else if (view.self == 0)
-      silent[entry.id] = "its client port " + port.text() + " does not answer";
-  }
-  for (const auto& [id, problem] : silent) mark_unreachable(view, id, problem);
-}
-
-/// `name`: of the ensemble, or empty.
-optional_status fetch_from_any(const std::vector<endpoint>& addresses, const std::string& name, node_access& access,
-                               endpoint* answered_at = nullptr) {
-  optional_status best;
-  for (const auto& port : addresses) {
-    if (best && best->view.is_serving()) break;
-    if (!access.ask(port, "ruok")) continue;
-    const auto fetched = fetch_by_word(access, port, probe_with_metrics(access, port));
-    if (!fetched || (!name.empty() && fetched->view.name != name)) continue;
-    if (keep_better(best, fetched) && answered_at != nullptr) *answered_at = port;
-  }
-  return best;
-}
-
-/// Where a node that the viewing node cannot reach serves clients. A port that is not known is assumed to be like the asked one.
-std::vector<endpoint> client_ports_of(const status::ensemble_view& view, const zab::member& member,
-                                      const endpoint& asked) {
-  const auto* entry = view.find(member.id);
-  auto announced = entry != nullptr ? entry->client_address : member.clients;
-  // A loopback address would be that of a node on this machine.
-  const auto& machine = is_loopback(member.address.host) && !is_loopback(asked.host) ? asked.host : member.address.host;
-  if (is_wildcard(announced) || (is_loopback(announced.host) && !is_loopback(machine))) announced.host = machine;
-  std::vector<endpoint> ports;
-  if (announced.port != 0) ports.push_back(announced);
-  const bool is_plain_port = asked.port == view.report_of(view.self)->client_address.port;
-  if (ports.empty() || !is_plain_port) ports.push_back({machine, asked.port});
-  return ports;
-}
-
-/// Many ensembles keep the default name, and earlier releases do not send the id.
-bool is_same_ensemble(const status::ensemble_view& one, const status::ensemble_view& other) {
-  if (one.members.identity.id != 0 && other.members.identity.id != 0)
-    return one.members.identity.id == other.members.identity.id;
-  return std::ranges::equal(one.members.members, other.members.members, {}, &zab::member::address,
-                            &zab::member::address);
-}
-
-/// A node knows only its side of a partition. This asks the members beyond it at their client ports, keeps the best informed view, and
-/// adds the own reports of the nodes that it lacks.
-void look_beyond_partition(optional_status& best, endpoint& answered_at, node_access& access) {
-  constexpr std::int64_t late_report_ms = 3'000;
-  if (!best) return;
-  const auto first = best->view;
-  const auto asked = answered_at;
-  std::vector<status::node_report> reports{*first.report_of(first.self)};
-  for (const auto& member : first.members.members) {
-    const auto* entry = best->view.find(member.id);
-    if (member.id == first.self || entry == nullptr || zab::is_unlisted(member)) continue;
-    if (entry->connected && entry->report_age_ms <= late_report_ms) continue;
-    // A machine that is off would cost a timeout, and its answer would not change the verdict.
-    if (best->view.is_serving() && best->view.is_down(member.id)) continue;
-    endpoint port;
-    const auto other = fetch_from_any(client_ports_of(first, member, asked), first.name, access, &port);
-    if (!other || other->view.self != member.id || !is_same_ensemble(first, other->view)) continue;
-    reports.push_back(*other->view.report_of(member.id));
-    if (keep_better(best, other)) answered_at = port;
-  }
-  for (auto& report : reports) {
-    auto& entry = entry_for(best->view, report.id);
-    if (entry.report) continue;
-    entry.deployed = report.deployed;
-    entry.report = std::move(report);
-  }
-}
-
-surveyed_ensemble complete_survey(status::ensemble_status now, node_access& access) {
-  surveyed_ensemble result{std::move(now)};
-  auto& view = result.now.view;
-  probe_unreported_nodes(view, access);
-  for (const auto& node : view.nodes) {
-    if (node.report && node.report->is_complete()) result.pids[node.id] = node.report->deployed.pid;
-    if (view.self == 0 && node.report) result.only_probed = true;
-  }
-  status::align_figures(view);
-  result.now.findings = status::diagnose(view, result.now.findings);
-  return result;
-}
+using status::is_wildcard;
 
 std::string no_answer_text(const std::vector<endpoint>& addresses, node_access& access) {
   std::vector<std::string> parts;
@@ -311,96 +63,156 @@ http_port http_port_of(const surveyed_ensemble& surveyed, const status::node_ent
   return port;
 }
 
-}  // namespace
-
-surveyed_ensemble status_survey::of_directory(const std::string& name, const zab::membership& members,
-                                              const std::vector<configured_node>& nodes) const {
-  std::map<node_id, local_answers> answers;
-  optional_status best;
-  for (const auto& node : nodes) {
-    answers[node.id] = ask_local_node(access_, node);
-    keep_better(best, answers[node.id].fetched);
-  }
-  surveyed_ensemble result{best.value_or(status_without_reports(name, members, access_.now_ms()))};
-  auto& view = result.now.view;
-  for (const auto& node : nodes) {
-    const auto id = node.id;
-    const auto& got = answers[id];
-    auto& entry = entry_for(view, id);
-    entry.client_address = node.client_address;
-    if (got.fetched) entry.report = *got.fetched->view.report_of(got.fetched->view.self);
-    if (entry.report) entry.deployed = entry.report->deployed;
-    if (!entry.deployed) entry.deployed = node.deployed;
-    if (node.pid != 0) result.pids[id] = node.pid;
-    if (got.answers) apply_probe(view, id, got.probed);
-  }
-  for (const auto& [id, got] : answers) {
-    if (got.answers) continue;
-    const bool has_process = result.pids.contains(id);
-    mark_unreachable(view, id, has_process ? "its process does not answer" : "it is not running");
-    entry_for(view, id).hangs = has_process;
-  }
-  status::align_figures(view);
-  result.now.findings = status::diagnose(view, result.now.findings);
-  return result;
-}
-
-surveyed_ensemble status_survey::of_servers(const std::vector<endpoint>& addresses) const {
-  endpoint answered_at;
-  if (auto fetched = fetch_from_any(addresses, {}, access_, &answered_at)) {
-    look_beyond_partition(fetched, answered_at, access_);
-    auto result = complete_survey(std::move(*fetched), access_);
-    result.answered_at = answered_at;
-    return result;
-  }
-  zab::membership members;
-  std::map<node_id, endpoint> answering;
-  std::vector<zab::member> by_position;
-  for (const auto& address : addresses) {
-    const auto identity = identify(access_, address);
-    const auto position = static_cast<node_id>(by_position.size() + 1);
-    const auto id = identity && identity->id != 0 ? identity->id : position;
-    by_position.push_back({.id = id, .clients = address});
-    if (!identity) continue;
-    answering[id] = address;
-    if (!identity->members.empty()) members.members = identity->members;
-  }
-  if (answering.empty()) throw unknown_state(no_answer_text(addresses, access_));
-  if (members.members.empty()) members.members = by_position;
-  auto made = status_without_reports({}, members, access_.now_ms());
-  for (const auto& [id, address] : answering) entry_for(made.view, id).client_address = address;
-  return complete_survey(std::move(made), access_);
-}
-
-surveyed_ensemble status_survey::of_node(const std::string& name, zab::membership members,
-                                         const configured_node& node) const {
-  auto best = fetch_by_word(access_, node.port, probe_with_metrics(access_, node.port));
-  if (!best) best = fetch_by_http(access_, node.http);
-  std::vector<endpoint> others;
+/// A member announces only its plain client port. Any other is assumed to have the same number on every node.
+zab::membership with_ports_like(const named_node& node, zab::membership members) {
   for (auto& member : members.members) {
-    // A member announces only its plain client port. Any other is assumed to have the same number on every node.
     if (member.clients.port == 0 || node.port.port != node.client_address.port)
       member.clients = {member.address.host, node.port.port};
     if (is_wildcard(member.clients)) member.clients.host = member.address.host;
     if (member.id == node.id) member.clients = node.port;
-    if (member.clients != node.port) others.push_back(member.clients);
   }
-  auto answered_at = node.port;
-  if (!best) best = fetch_from_any(others, name, access_, &answered_at);
-  look_beyond_partition(best, answered_at, access_);
-  auto now = best.value_or(status_without_reports(name, members, access_.now_ms()));
-  if (auto* entry = now.view.find(node.id); entry != nullptr && !entry->deployed) entry->deployed = node.deployed;
-  auto result = complete_survey(std::move(now), access_);
-  require_evidence(result.now.view, access_);
-  return result;
+  return members;
 }
 
-optional_status status_survey::of_http_ports(const std::vector<http_port>& ports) const {
-  optional_status best;
-  for (const auto& port : ports) keep_better(best, fetch_by_http(access_, port));
-  if (best) best->findings = status::diagnose(best->view, best->findings);
-  return best;
+/// The members that `conf` lists. If no node allows that word, the named nodes are numbered in their order.
+zab::membership members_behind(const std::vector<named_node>& nodes, node_access& access) {
+  zab::membership listed;
+  zab::membership by_position;
+  std::map<node_id, endpoint> answering;
+  std::vector<endpoint> addresses;
+  for (const auto& node : nodes) {
+    if (node.port.port == 0) continue;
+    addresses.push_back(node.port);
+    const auto identity = identify(access, node.port);
+    const auto id = identity && identity->id != 0 ? identity->id : static_cast<node_id>(addresses.size());
+    by_position.members.push_back({.id = id, .clients = node.port});
+    if (!identity) continue;
+    answering[id] = node.port;
+    if (!identity->members.empty()) listed.members = identity->members;
+  }
+  if (answering.empty()) throw unknown_state(no_answer_text(addresses, access));
+  for (auto& member : listed.members)
+    if (answering.contains(member.id)) member.clients = answering[member.id];
+  return listed.members.empty() ? by_position : listed;
 }
+
+class survey_run {
+ public:
+  survey_run(const named_ensemble& named, node_access& access) : named_(named), access_(access) {}
+
+  surveyed_ensemble run() {
+    for (const auto& node : named_.nodes) ask_named(node);
+    auto configured = configured_view();
+    auto now = status::merge_answers(configured, answers_);
+    while (const auto* entry = next_member(now.view)) {
+      ask_member(now.view, *entry);
+      now = status::merge_answers(configured, answers_);
+    }
+    if (!knows_processes()) require_evidence(now.view, access_);
+    return result_of(std::move(now));
+  }
+
+ private:
+  bool knows_processes() const { return !named_.nodes.empty() && named_.nodes.front().pid; }
+
+  void add(status::node_answer answer, const endpoint& port) {
+    asked_.insert(answer.id);
+    answers_.push_back(std::move(answer));
+    if (status::best_informed(answers_) == &answers_.back()) answered_at_ = port;
+  }
+
+  void ask_named(const named_node& node) {
+    // A machine that is off would cost a timeout, and its answer would not change the verdict.
+    const auto* best = status::best_informed(answers_);
+    if (node.port.port != 0 && !node.pid && best != nullptr && best->status->view.is_serving()) return;
+    auto answer = ask_node(access_, node);
+    if (answer.status || node.id != 0) add(std::move(answer), node.port);
+  }
+
+  /// What the survey starts from if no node gives its status.
+  status::ensemble_view configured_view() const {
+    status::ensemble_view view{.name = named_.name, .now_ms = access_.now_ms(), .members = named_.members};
+    if (knows_processes() || status::best_informed(answers_) != nullptr) return view;
+    view.members = view.members.members.empty() ? members_behind(named_.nodes, access_)
+                                                : with_ports_like(named_.nodes.at(0), view.members);
+    return view;
+  }
+
+  /// A node beyond a partition, or of an earlier release, has sent no report to the others.
+  const status::node_entry* next_member(const status::ensemble_view& view) const {
+    constexpr std::int64_t late_report_ms = 3'000;
+    if (view.self != 0 && answered_at_.port == 0) return nullptr;  // Only HTTP ports were named.
+    const auto found = std::ranges::find_if(view.nodes, [&](const status::node_entry& entry) {
+      if (asked_.contains(entry.id)) return false;
+      if (entry.connected && !entry.report) return true;
+      const auto* member = view.members.find(entry.id);
+      if (member == nullptr || zab::is_unlisted(*member)) return false;
+      if (entry.connected && entry.report_age_ms <= late_report_ms) return false;
+      return !view.is_serving() || !view.is_down(entry.id);
+    });
+    return found == view.nodes.end() ? nullptr : &*found;
+  }
+
+  std::vector<endpoint> client_ports_of(const status::ensemble_view& view, const status::node_entry& entry) const {
+    const auto* member = view.members.find(entry.id);
+    auto announced = entry.client_address;
+    std::vector<endpoint> ports;
+    if (view.self == 0 || member == nullptr) {
+      if (announced.port != 0) ports.push_back(announced);
+      return ports;
+    }
+    // A loopback address would be that of a node on this machine.
+    const auto& peer_host = member->address.host;
+    const auto& machine = is_loopback(peer_host) && !is_loopback(answered_at_.host) ? answered_at_.host : peer_host;
+    if (is_wildcard(announced) || (is_loopback(announced.host) && !is_loopback(machine))) announced.host = machine;
+    if (announced.port != 0) ports.push_back(announced);
+    // A port that is not known is assumed to be like the one that has answered.
+    const bool is_plain_port = answered_at_.port == view.report_of(view.self)->client_address.port;
+    if (ports.empty() || !is_plain_port) ports.push_back({machine, answered_at_.port});
+    return ports;
+  }
+
+  /// Its address is a guess, so another node or another ensemble may answer there.
+  void ask_member(const status::ensemble_view& view, const status::node_entry& entry) {
+    asked_.insert(entry.id);
+    const auto is_ours = [&](const status::ensemble_view& other) {
+      return view.self != 0 ? status::is_same_ensemble(view, other) : view.name.empty() || other.name == view.name;
+    };
+    const auto* member = view.members.find(entry.id);
+    const bool is_remote = member != nullptr && member->address.port != 0 && !is_loopback(member->address.host);
+    for (const auto& port : client_ports_of(view, entry)) {
+      // A loopback port is that of this machine, so only an answer with the member's id counts.
+      const auto assumed_id = is_remote && is_loopback(port.host) ? node_id{0} : entry.id;
+      auto answer = ask_node(access_, {.id = assumed_id, .port = port});
+      if (answer.id != entry.id || (answer.status && !is_ours(answer.status->view))) continue;
+      const bool is_silent = answer.is_silent();
+      add(std::move(answer), port);
+      if (!is_silent) return;
+    }
+  }
+
+  surveyed_ensemble result_of(status::ensemble_status now) const {
+    surveyed_ensemble result{.now = std::move(now), .answered_at = answered_at_};
+    const auto& view = result.now.view;
+    for (const auto& node : view.nodes) {
+      if (node.report && node.report->is_complete()) result.pids[node.id] = node.report->deployed.pid;
+      if (node.report && view.self == 0 && !knows_processes()) result.only_probed = true;
+    }
+    for (const auto& node : named_.nodes)
+      if (const auto pid = node.pid.value_or(0); pid != 0) result.pids[node.id] = pid;
+    return result;
+  }
+
+  const named_ensemble& named_;
+  node_access& access_;
+  std::vector<status::node_answer> answers_;
+  std::set<node_id> asked_;
+  endpoint answered_at_;
+};
+
+}  // namespace
+
+surveyed_ensemble survey(const named_ensemble& named, node_access& access) { return survey_run(named, access).run(); }
 
 std::vector<http_port> http_ports_of(const surveyed_ensemble& surveyed) {
   std::vector<http_port> ports;

@@ -304,10 +304,19 @@ TEST_CASE("weights that make one voter indispensable are named before another vo
   CHECK(s.first().remedies.at(0).step.what == action::equalize_votes);
 }
 
+TEST_CASE("a node that is known not to run only needs to be started") {
+  scene s;
+  s.stop(2);
+  s.view.find(2)->process = process_state::stopped;
+  const auto remedies = s.first().remedies;
+  CHECK(remedies.at(0).text == "Start node 2.");
+  for (const auto& advice : remedies) CHECK(advice.text.find("hangs") == std::string::npos);
+}
+
 TEST_CASE("a process that does not answer is restarted, because starting it does nothing") {
   scene s;
   s.stop(2);
-  s.view.find(2)->hangs = true;
+  s.view.find(2)->process = process_state::hangs;
   CHECK(s.first().remedies.at(0).command == "systemctl restart troupe");
 }
 
@@ -488,7 +497,7 @@ TEST_CASE("the remedy for low memory restarts a node that hangs, and first start
   CHECK(s.first().remedies.at(0).step == remedy_step{action::start_nodes, {2}});
   CHECK(s.first().remedies.at(1).step == remedy_step{action::raise_memory, {1}});
   s.report(1).health = {};
-  s.view.find(2)->hangs = true;
+  s.view.find(2)->process = process_state::hangs;
   s.leader().memories.list = {{2, 1000 * mib}};
   s.leader().health = {.memory_limit_bytes = 4000 * mib, .tree = {873 * mib}};
   CHECK(s.first().remedies.at(0).command == node_commands(s.view, 2).forced_restart());

@@ -20,7 +20,6 @@ struct three_machines : node_access {
   std::map<std::string, std::map<std::string, std::string>> answers;  ///< by host and word
   std::set<std::string> listening;
   std::set<std::string> asked_words;
-  status_survey survey{*this};
 
   three_machines() {
     for (node_id id = 1; id <= 3; ++id) members.members.push_back({.id = id, .address = {host(id), 2888}});
@@ -28,8 +27,22 @@ struct three_machines : node_access {
 
   static std::string host(node_id id) { return "node" + std::to_string(id); }
   static endpoint port(node_id id) { return {host(id), 2181}; }
-  static configured_node configured(node_id id, std::uint32_t pid = 0) {
-    return {.id = id, .port = port(id), .client_address = port(id), .http = {{host(id), 8080}}, .pid = pid};
+  static named_node configured(node_id id, std::optional<std::uint32_t> pid = {}) {
+    return {.id = id,
+            .port = port(id),
+            .client_address = port(id),
+            .http = {{host(id), 8080}},
+            .deployed = status::deployment{},
+            .pid = pid};
+  }
+
+  surveyed_ensemble of_servers(const std::vector<endpoint>& ports) {
+    named_ensemble named;
+    for (const auto& one : ports) named.nodes.push_back({.port = one});
+    return survey(named, *this);
+  }
+  surveyed_ensemble of_files(std::vector<named_node> nodes) {
+    return survey({std::move(nodes), "main", members}, *this);
   }
 
   /// Node 2 leads.
@@ -71,10 +84,16 @@ TEST_CASE_FIXTURE(three_machines, "the survey passes over a silent node and a no
   isolated.nodes = {{.id = 3, .report = status::node_report{.id = 3, .role = node_role::looking}}};
   serve(isolated);
   serve(healthy(2));
-  const auto found = survey.of_servers({port(1), port(3), port(2)});
+  const auto found = of_servers({port(1), port(3), port(2)});
   CHECK(status::quorum_serves(found.now.view));
   CHECK(found.answered_at == port(2));
   CHECK_FALSE(found.only_probed);
+}
+
+TEST_CASE_FIXTURE(three_machines, "a node that gives its status is not asked for `srvr`") {
+  serve(healthy(2));
+  CHECK(of_servers({port(2)}).now.view.is_serving());
+  CHECK_FALSE(asked_words.contains("srvr"));
 }
 
 TEST_CASE_FIXTURE(three_machines, "on a node whose peer port is firewalled, the survey finds the serving majority") {
@@ -87,7 +106,7 @@ TEST_CASE_FIXTURE(three_machines, "on a node whose peer port is firewalled, the 
   majority.nodes[1].report.value().learners.pop_back();
   majority.nodes[2] = {.id = 3};
   serve(majority);
-  for (const auto& found : {survey.of_servers({port(3)}), survey.of_node("main", members, configured(3))}) {
+  for (const auto& found : {of_servers({port(3)}), of_files({configured(3)})}) {
     CHECK(status::quorum_serves(found.now.view));
     CHECK(found.now.findings.at(0).summary == "node 3 (node3:2888) runs, but is unreachable");
     CHECK(found.now.findings.at(0).remedies.at(0).text.starts_with("Check the firewall"));
@@ -96,14 +115,14 @@ TEST_CASE_FIXTURE(three_machines, "on a node whose peer port is firewalled, the 
   majority.members.identity.id = 2;
   serve(isolated);
   serve(majority);
-  CHECK_FALSE(status::quorum_serves(survey.of_servers({port(3)}).now.view));
+  CHECK_FALSE(status::quorum_serves(of_servers({port(3)}).now.view));
 }
 
 TEST_CASE_FIXTURE(three_machines, "silent client ports are an outage only if the peer ports are closed too") {
-  CHECK_THROWS_AS(survey.of_servers({port(1)}), unknown_state);
-  CHECK(survey.of_node("main", members, configured(1)).now.findings.at(0).id == "no-quorum");
+  CHECK_THROWS_AS(of_servers({port(1)}), unknown_state);
+  CHECK(of_files({configured(1)}).now.findings.at(0).id == "no-quorum");
   listening.insert(host(3));
-  CHECK_THROWS_AS(survey.of_node("main", members, configured(1)), unknown_state);
+  CHECK_THROWS_AS(of_files({configured(1)}), unknown_state);
 }
 
 TEST_CASE_FIXTURE(three_machines, "a node that is down is not given the status of another ensemble") {
@@ -111,13 +130,13 @@ TEST_CASE_FIXTURE(three_machines, "a node that is down is not given the status o
   foreign.name = "staging";
   serve(foreign);
   serve(healthy(3));
-  CHECK(survey.of_node("main", members, configured(1)).now.view.self == 3);
+  CHECK(of_files({configured(1)}).now.view.self == 3);
 }
 
 TEST_CASE_FIXTURE(three_machines, "a node of the first release is not sent a word that it does not know") {
   answers[host(2)] = {
       {"srvr", "Zxid: 0x2a\nMode: leader\n"}, {"mntr", "zk_global_sessions\t7\n"}, {"conf", "serverId=2\n"}};
-  const auto found = survey.of_servers({port(1), port(2)});
+  const auto found = of_servers({port(1), port(2)});
   CHECK_FALSE(asked_words.contains("diag"));
   CHECK(found.only_probed);
   CHECK(found.now.view.zxid_of(2) == 42);
@@ -127,12 +146,12 @@ TEST_CASE_FIXTURE(three_machines, "a node of the first release is not sent a wor
 TEST_CASE_FIXTURE(three_machines, "a node that does not allow diag is asked by HTTP") {
   serve(healthy(1));
   answers[host(1)]["/status"] = std::exchange(answers[host(1)]["diag"], "diag is not in the whitelist");
-  CHECK(survey.of_node("main", members, configured(1)).now.view.self == 1);
+  CHECK(of_files({configured(1)}).now.view.self == 1);
 }
 
 TEST_CASE_FIXTURE(three_machines, "in a directory, the state of a process overrules what the leader reports") {
   serve(healthy(2));
-  auto view = survey.of_directory("main", members, {configured(1), configured(2, 2), configured(3, 3)}).now.view;
+  auto view = of_files({configured(1, 0), configured(2, 2), configured(3, 3)}).now.view;
   CHECK(view.self == 2);
   CHECK(view.find(1)->connection_problem == "it is not running");
   CHECK(view.find(3)->connection_problem == "its process does not answer");
@@ -142,14 +161,14 @@ TEST_CASE_FIXTURE(three_machines, "in a directory, the state of a process overru
 TEST_CASE_FIXTURE(three_machines, "another node that has taken the port of a directory's node does not count") {
   serve(healthy(2));
   answers[host(2)]["conf"] = "dataDir=/other\n";
-  CHECK_FALSE(survey.of_directory("main", members, {configured(2, 99)}).now.view.is_serving());
+  CHECK_FALSE(of_files({configured(2, 99)}).now.view.is_serving());
 }
 
 TEST_CASE_FIXTURE(three_machines, "the loopback HTTP port of another machine is not asked") {
   auto view = healthy(1);
   view.find(3)->report->http_address.host = "127.0.0.1";
   serve(view);
-  const auto ports = http_ports_of(survey.of_servers({port(1)}));
+  const auto ports = http_ports_of(of_servers({port(1)}));
   CHECK(ports.at(0).where.text() == "node1:8080");
   CHECK(ports.at(1).where.text() == "node2:8080");
   CHECK(ports.at(2).problem.find("only on loopback") != std::string::npos);

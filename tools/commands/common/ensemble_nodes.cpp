@@ -37,8 +37,8 @@ void require_wanted_tls(http_port& port, const ensemble_options& options) {
                  port.where.text();
 }
 
-operations::configured_node describe_node(const node_config& config, const word_port& port,
-                                          const ensemble_options& options) {
+operations::named_node describe_node(const node_config& config, const word_port& port,
+                                     const ensemble_options& options) {
   auto http = configured_http_port(config, options);
   // The request for the status has no login. Without its answer, a node that refuses `diag` would show no findings.
   if (!is_loopback(http.where.host)) require_wanted_tls(http, options);
@@ -67,16 +67,16 @@ status::deployment deployment_of(const node_source& source, const node_config& c
 operations::surveyed_ensemble survey_directory(const ensemble_options& options) {
   const auto nodes = read_ensemble(std::filesystem::absolute(options.directory).lexically_normal());
   std::vector<word_port> ports;
-  std::vector<operations::configured_node> described;
+  std::vector<operations::named_node> described;
   for (const auto& node : nodes) {
     ports.push_back(port_of(node.config, options.tls));
     auto& one = described.emplace_back(describe_node(node.config, ports.back(), options));
     one.deployed = deployment_of(node);
-    if (node.state() == process_state::running) one.pid = static_cast<std::uint32_t>(node.pid());
+    one.pid = node.state() == process_state::running ? static_cast<std::uint32_t>(node.pid()) : 0;
   }
   network_access access(ports);
   const auto& first = nodes.front().config;
-  return operations::status_survey(access).of_directory(first.ensemble, first.membership(), described);
+  return operations::survey({described, first.ensemble, first.membership()}, access);
 }
 
 operations::surveyed_ensemble survey_configured_node(const ensemble_options& options) {
@@ -91,7 +91,7 @@ operations::surveyed_ensemble survey_configured_node(const ensemble_options& opt
   auto node = describe_node(config, port, options);
   node.deployed = deployment_of(options.node, config);
   network_access access({port});
-  return operations::status_survey(access).of_node(config.ensemble, members, node);
+  return operations::survey({{node}, config.ensemble, members}, access);
 }
 
 std::vector<http_port> named_http_ports(const ensemble_options& options) {
@@ -137,7 +137,9 @@ operations::surveyed_ensemble survey_ensemble(const ensemble_options& given) {
     return options.directory.empty() ? survey_configured_node(options) : survey_directory(options);
   require_ca_for_certificate(options.tls);
   network_access access({word_port{{}, options.tls}});
-  return operations::status_survey(access).of_servers(parse_servers(options.servers));
+  operations::named_ensemble named;
+  for (const auto& port : parse_servers(options.servers)) named.nodes.push_back({.port = port});
+  return operations::survey(named, access);
 }
 
 void add_http_port_option(CLI::App& command, std::vector<std::string>& addresses) {

@@ -8,6 +8,7 @@
 #include "base/bundle.hpp"
 #include "base/clock.hpp"
 #include "base/nesting.hpp"
+#include "cluster/status/ensemble_status.hpp"
 
 namespace troupe::tools {
 
@@ -62,7 +63,7 @@ CURLcode http_get(const std::string& url, const http_port& port, const std::stri
 }  // namespace
 
 endpoint on_this_machine(endpoint address) {
-  if (operations::is_wildcard(address)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
+  if (status::is_wildcard(address)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
   return address;
 }
 

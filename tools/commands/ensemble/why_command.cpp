@@ -76,10 +76,14 @@ const char* nothing_known(const why_options& options) {
 }
 
 /// The current findings, as the best informed of the nodes sees them.
-void print_current_findings(const std::vector<http_port>& nodes) {
+void print_current_findings(const std::vector<http_port>& ports) try {
+  operations::named_ensemble named;
+  for (const auto& port : ports) named.nodes.push_back({.http = port});
   network_access access;
-  const auto best = operations::status_survey(access).of_http_ports(nodes);
-  if (best) std::cout << findings_text(best->findings, best->view.now_ms);
+  const auto now = operations::survey(named, access).now;
+  std::cout << findings_text(now.findings, now.view.now_ms);
+} catch (const operations::unknown_state&) {
+  // Earlier releases have events but no findings, and a node that has not answered is reported already.
 }
 
 /// Exit code 1: nothing is known, or a node did not answer.

@@ -1,0 +1,75 @@
+#include "actors/operations/status/node_question.hpp"
+
+#include "actors/operations/status/node_words.hpp"
+#include "base/base64.hpp"
+#include "cluster/status/codec.hpp"
+
+namespace troupe::operations {
+
+namespace {
+
+using optional_status = std::optional<status::ensemble_status>;
+
+optional_status decode_fetched(const std::optional<std::string>& text) {
+  const auto bytes = text ? from_base64(*text) : std::nullopt;
+  if (!bytes || bytes->empty()) return std::nullopt;
+  try {
+    auto fetched = status::decode_status(shared_bytes::copy_of(*bytes));
+    if (fetched.view.report_of(fetched.view.self) != nullptr) return fetched;
+  } catch (const std::exception&) {
+    // Whatever listens at this port is not a node.
+  }
+  return std::nullopt;
+}
+
+/// A node of an earlier release would count the unknown word as a malformed request.
+bool may_know_diag(const status::node_report& metrics) {
+  return metrics.known_level == 0 ||
+         metrics.known_level >= level_since("Hello.version: accepts the frames of status.capnp");
+}
+
+void add_summary(node_access& access, const named_node& node, status::node_report report, status::node_answer& to) {
+  const auto identity = identify(access, node.port);
+  if (!identity && !node.pid) return;
+  if (!node.pid && identity->id != 0) to.id = identity->id;
+  const auto probed =
+      node.pid && node.deployed ? probe(access, node.port, node.deployed->data_dir) : probe(access, node.port);
+  if (!probed) report = {.known_level = 0};
+  report.id = to.id;
+  report.role = probed ? probed->role : status::node_role::looking;
+  report.zxid = probed ? probed->zxid : 0;
+  report.last_logged = report.zxid;
+  if (report.leads()) report.leader = to.id;
+  to.summary = std::move(report);
+}
+
+}  // namespace
+
+status::node_answer ask_node(node_access& access, const named_node& node) {
+  using enum status::process_state;
+  status::node_answer answer{.id = node.id, .deployed = node.deployed};
+  const bool is_stopped = node.pid == 0U;
+  const bool port_answers = !is_stopped && node.port.port != 0 && access.ask(node.port, "ruok");
+  if (node.pid) {
+    answer.client_address = node.client_address;
+    answer.process = is_stopped ? stopped : port_answers ? answers : hangs;
+    answer.problem = is_stopped ? "it is not running" : "its process does not answer";
+    if (!port_answers) return answer;
+  } else {
+    answer.problem = "its client port " + node.port.text() + " does not answer";
+  }
+  const auto metrics = port_answers ? report_from_metrics(access, node.port, node.id) : status::node_report{};
+  if (port_answers && may_know_diag(metrics)) answer.status = decode_fetched(access.ask(node.port, "diag"));
+  // Its `four-letter-words` may lack `diag`, or its only client port may need a certificate.
+  if (!answer.status && node.http.where.port != 0) answer.status = decode_fetched(access.get_status(node.http));
+  // Another node may have taken the port.
+  if (answer.status && node.pid && answer.status->view.report_of(answer.status->view.self)->deployed.pid != node.pid)
+    answer.status.reset();
+  if (answer.status)
+    answer.id = answer.status->view.self;
+  else if (port_answers)
+    add_summary(access, node, metrics, answer);
+  return answer;
+}
+
+}  // namespace troupe::operations
