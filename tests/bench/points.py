@@ -10,6 +10,7 @@ import time
 import backup_points
 import catch_up_points
 import deployed_points
+import etcd_points
 import load_points
 import migration_points
 import servers
@@ -195,6 +196,7 @@ GROUPS = {
                  "deployed-5": functools.partial(deployed_points.deployed, 5, deployed_points.LOADS_OF_FIVE),
                  "deployed-large": deployed_points.large_writes},
     "zookeeper": {**{name: functools.partial(load_points.load, name) for name in LOADS}, "fill": fill},
+    "etcd": {"etcd": etcd_points.one_key},
     "write-limit": {"write-limit": load_points.write_limit},
     "stale-reads": {"stale-reads": load_points.stale_reads},
     "linearizable": {"linearizable": load_points.linearizable},

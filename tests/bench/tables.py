@@ -5,7 +5,7 @@ import statistics
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks.md"
 DEVELOPERS_PAGE = pathlib.Path(__file__).resolve().with_name("results.md")
-IN_THE_MANUAL = {"deployed", "zookeeper", "linearizable", "alone", "migration"}
+IN_THE_MANUAL = {"deployed", "zookeeper", "etcd", "linearizable", "alone", "migration"}
 NOISE = 0.15
 NOISE_OF_SHARES = 2  # percentage points
 BUSY = 0.2  # of the machine; the kernel's work for its network is a tenth or more
@@ -13,7 +13,7 @@ MEASURES = ["p50 us", "p99 us", "server CPU s / 100 k", "resident MB"]
 SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"],
          "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"],
          "write-limit": ["Troupe", "the limit"], "stale-reads": ["Troupe", "ZooKeeper"], "linearizable": ["linearizable", "default"],
-         "deployed": ["Troupe", "ZooKeeper"]}
+         "deployed": ["Troupe", "ZooKeeper"], "etcd": ["Troupe", "etcd"]}
 
 
 class Unreadable(Exception):
@@ -107,7 +107,7 @@ def header(group, sides=None):
     if group == "stale-reads":
         return ["write to read", "unit", *sides, "reads"]
     ratio = ["ratio"] if len(sides) > 1 else []
-    measures = {"tls": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1],
+    measures = {"tls": [], "etcd": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1],
                 "write-limit": MEASURES[:3], "linearizable": MEASURES[:3], "deployed": ["p50 us", "p50 / floor"]}.get(group, MEASURES)
     return ["point", "unit", *sides, *ratio, *measures]
 
