@@ -46,7 +46,7 @@ class Image(unittest.TestCase):
         self.container = subprocess.Popen([*inside, *self.image.config["Entrypoint"], *arguments], stdin=subprocess.DEVNULL)
         self.addCleanup(self.container.wait)
         self.addCleanup(self.container.terminate)
-        harness.wait_until(lambda: list(data.rglob("identity")), "the node has its data in the volume")
+        harness.wait_until(lambda: any("identity" in files for _, _, files in os.walk(data)), "the node has its data in the volume")
         return inside
 
     def test_the_next_container_has_the_data_of_a_new_volume(self):
