@@ -230,6 +230,10 @@ class Templates(harness.CommandTest):
                 resources = container_of(render(values))["resources"]
                 self.assertEqual([resources[kind]["memory"] for kind in ("requests", "limits")], expected)
 
+    def test_the_default_cpu_request_gives_way(self):
+        for limit, request in ("250m", "250m"), (0.3, "0.3"), ("1200m", "500m"), (2, "500m"):
+            self.assertEqual(container_of(render({"resources": {"limits": {"cpu": limit}}}))["resources"]["requests"]["cpu"], request)
+
     def test_the_settings_of_parent_charts_apply_or_are_named_as_ignored(self):
         values = {"containerPorts": {"client": 2182, "follower": 2888}, "tickTime": 1000, "syncLimit": 7, "maxSessionTimeout": 90000, "heapSize": "1024",
                   "jvmFlags": "-Xss1m -Djute.maxbuffer=4000000", "autopurge": {"purgeInterval": 1},

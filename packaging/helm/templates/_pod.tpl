@@ -28,7 +28,7 @@ backup-key: {{ quote . }}
 {{- toJson $context }}
 {{- end }}
 
-{{/* Helm merges the user's memory request or limit with the default of the other, which must give way. */}}
+{{/* Helm merges the user's request or limit with the default of the other, which must give way. */}}
 {{- define "troupe.resources" -}}
 {{- $resources := deepCopy (.Values.resources | default dict) }}
 {{- $default := "1Gi" }}
@@ -46,6 +46,10 @@ backup-key: {{ quote . }}
 {{- else if eq (toString $request) $default }}
 {{- $_ := set $resources.requests "memory" $limit }}
 {{- end }}
+{{- end }}
+{{- $cpu := toString ($resources.limits).cpu }}
+{{- if and (eq (toString ($resources.requests).cpu) "500m") (regexMatch `^([0-4]?[0-9]{1,2}m|0?\.[0-4][0-9]*)$` $cpu) }}
+{{- $_ := set $resources.requests "cpu" $cpu }}
 {{- end }}
 {{- toJson $resources }}
 {{- end }}
