@@ -62,7 +62,11 @@
 {{- range $found.items }}
 {{- if and (regexMatch (printf "^%s[0-9]+$" (regexQuoteMeta $prefix)) .metadata.name) (not .metadata.deletionTimestamp) }}
 {{- $claims = append $claims .metadata.name }}
-{{- $mountsOne = or $mountsOne (lt (trimPrefix $prefix .metadata.name | atoi) $size) }}
+{{- $ordinal := trimPrefix $prefix .metadata.name | atoi }}
+{{- $mountsOne = or $mountsOne (lt $ordinal $size) }}
+{{- if and $isZooKeeper $present.spec.replicas (ge $ordinal (int $present.spec.replicas)) (lt $ordinal $size) }}
+{{- fail (printf "no server uses the claim %s, whose outdated data may have a higher epoch and would then be imported: delete the claim" .metadata.name) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if and $claims (not $mountsOne) }}
@@ -73,12 +77,17 @@
 {{- end }}
 {{- end }}
 
-{{- /* Under another name, the upgrade would delete ZooKeeper and start an empty ensemble. A parent chart may have both. */}}
+{{- /* Under another name, the upgrade would delete the servers and start an empty ensemble. A parent chart may have several. */}}
+{{- $running := list $present }}
 {{- if and .Release.IsUpgrade (not $present) (not (contains "/charts/" .Template.Name)) }}
-{{- range (lookup "apps/v1" "StatefulSet" $namespace "").items }}
+{{- $running = (lookup "apps/v1" "StatefulSet" $namespace "").items }}
+{{- end }}
+{{- range $running }}
 {{- $labels := dig "spec" "selector" "matchLabels" dict . }}
-{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (eq (get $labels "app.kubernetes.io/component") "zookeeper") }}
-{{- fail (printf "the release runs ZooKeeper as %s: set fullnameOverride=%s and takeOver=true" .metadata.name .metadata.name) }}
+{{- $app := get $labels "app.kubernetes.io/name" }}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (has (get $labels "app.kubernetes.io/component") (list "zookeeper" "node")) }}
+{{- if or (ne .metadata.name $name) (and (not $isZooKeeper) (ne $app (include "troupe.name" $))) }}
+{{- fail (printf "the release runs as the StatefulSet %s, whose names cannot change: set fullnameOverride=%s,nameOverride=%s" .metadata.name .metadata.name $app) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -92,6 +101,15 @@
 {{- end }}
 {{- if lt $size (int $present.spec.replicas) }}
 {{- fail (printf "takeOver needs the volumes of all %d servers, but replicaCount is %d: raise it" (int $present.spec.replicas) $size) }}
+{{- end }}
+{{- $image := (first $present.spec.template.spec.containers).image }}
+{{- if or (contains (print "/" .Values.image.repository ":") (print "/" $image)) (hasSuffix (print ":" .Values.image.tag) $image) (hasSuffix (print "@" .Values.image.digest) $image) }}
+{{- fail (printf "the values of image still name %s: set them to the image of Troupe" $image) }}
+{{- end }}
+{{- range .Values.extraEnvVars }}
+{{- if regexMatch "^ZOO_|JVMFLAGS$" .name }}
+{{- fail (printf "extraEnvVars has %s, which would be ignored: configure its effect with the chart's values, and remove it" .name) }}
+{{- end }}
 {{- end }}
 {{- range $purpose, $secret := include "troupe.secrets" . | fromYaml }}
 {{- $object := lookup "v1" "Secret" $namespace $secret }}
