@@ -110,17 +110,14 @@ spec:
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 1Gi}
           # An update does not wait for a pod that is down, and ignores the disruption budget. So a node keeps running while the
-          # ensemble serves and needs it for its quorum.
+          # ensemble serves and needs it for its quorum, unless the service troupe-peers was deleted.
           lifecycle:
             preStop:
               exec:
                 command:
                   - /bin/sh
                   - -c
-                  - >-
-                    while troupe status --server=127.0.0.1:2181 >/dev/null &&
-                    ! troupe status --server=127.0.0.1:2181 --safe-to-stop=$((${HOSTNAME##*-} + 1));
-                    do sleep 2; done
+                  - exec troupe status --config-file=/etc/troupe/node.conf --safe-to-stop=$((${HOSTNAME##*-} + 1)) --wait
           # A node without a quorum is alive but not ready, so Kubernetes does not restart it.
           livenessProbe:
             exec: {command: [bash, -c, "exec 3<>/dev/tcp/127.0.0.1/2181 && printf ruok >&3 && grep -q imok <&3"]}

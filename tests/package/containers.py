@@ -105,8 +105,8 @@ class Containers(unittest.TestCase):
         self.addCleanup(ensemble.close)
         ensemble.kill(1)
         ensemble.wait_for_all([2, 3])
-        port = str(ensemble.address(3)[1])
-        command = [word.replace("2181", port) for word in self.container["lifecycle"]["preStop"]["exec"]["command"]]
+        file = str(ensemble.path(3, "node.conf"))
+        command = [word.replace("/etc/troupe/node.conf", file) for word in self.container["lifecycle"]["preStop"]["exec"]["command"]]
         environment = dict(os.environ, HOSTNAME="troupe-2", PATH="%s:%s" % (pathlib.Path(TROUPE).parent, os.environ["PATH"]))
         hook = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)
         self.addCleanup(hook.kill)
