@@ -32,6 +32,11 @@ def domain(release):
     return f"{release}-troupe-headless.default.svc.cluster.local"
 
 
+def claim_named(name):
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name},
+            "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}}
+
+
 class ShortConnects(SequentialThreadingHandler):
     """kazoo would dial the former address of a replaced pod until its session expires. Real clients use the service's address."""
 
@@ -104,6 +109,9 @@ class Chart(UnderWrites):
 
     def helm(self, release, **values):
         self.api.shell(f"helm upgrade --install --reuse-values {release} {self.chart} --values=-", input=json.dumps(values))
+
+    def assert_refused(self, refusal, values):
+        self.assertRaisesRegex(AssertionError, refusal, self.api.shell, f"helm upgrade zk {self.chart} --set='{values}'")
 
     def troupe(self, pod, *arguments):
         return run(*self.kubelet.pods[pod].inside(), "troupe", *arguments)
@@ -222,8 +230,7 @@ class Chart(UnderWrites):
 
     def test_a_secured_release_is_restored_once_to_a_point_in_time(self):
         files = artifacts.scratch()
-        claim = self.api.call("POST", "persistentvolumeclaims", {
-            "metadata": {"name": "backups"}, "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}})
+        claim = self.api.call("POST", "persistentvolumeclaims", claim_named("backups"))
         repository = self.kubelet.storage / claim["metadata"]["uid"]
         run("install", "-d", "-m", "777", repository / "old", repository / "new")
 
@@ -307,14 +314,7 @@ class Chart(UnderWrites):
         self.assertEqual(self.api.call("GET", "jobs", group="apis/batch/v1")["items"], [])
 
     def test_all_pods_stop_and_the_ensemble_survives_snapshots_and_the_loss_of_two_volumes(self):
-        self.helm("zk")
-        self.settle("zk", 3)
-        volumes = [self.kubelet.pods[f"zk-troupe-{n}"].volumes["data"] for n in range(3)]
-        self.troupe("zk-troupe-0", "cli", "create /a kept")
-        self.kubelet.updates_files = False
-        self.api.shell(self.manual("Maintenance").quoted("helm upgrade"))
-        self.wait(lambda: not self.nodes(), "no pod holds another")
-        for volume in volumes:
+        for volume in self.stopped_volumes():
             (volume / "data").rename(volume / "saved")
             run("cp", "-a", volume / "saved", volume / "data")
         self.helm("zk", replicaCount=3)
@@ -327,6 +327,74 @@ class Chart(UnderWrites):
         self.api.shell(self.remedy("zk-troupe-0", "make the running nodes a new ensemble") + " --yes")
         self.settle("zk", 3)
         self.assertIn("kept", self.troupe("zk-troupe-1", "cli", "get /a"))
+
+    def stopped_volumes(self):
+        """Those of a release with the znode /a."""
+        self.helm("zk")
+        self.settle("zk", 3)
+        volumes = [self.kubelet.pods[f"zk-troupe-{n}"].volumes["data"] for n in range(3)]
+        self.troupe("zk-troupe-0", "cli", "create /a kept")
+        self.kubelet.updates_files = False
+        self.api.shell(self.manual("Maintenance").quoted("helm upgrade"))
+        self.wait(lambda: not self.nodes(), "no pod holds another")
+        return volumes
+
+    def switch_diagnostic_mode(self, enabled):
+        self.helm("zk", diagnosticMode={"enabled": enabled})
+        self.api.shell(self.manual("Updates").quoted("kubectl delete pod -l"))
+        self.wait(lambda: [(pod.status, "lifecycle" not in pod.container) for pod in self.nodes()] == [(("Running", True), enabled)] * 3,
+                  "all pods have the new mode")
+
+    def test_corrupt_volumes_are_recovered_in_diagnostic_mode(self):
+        volumes = self.stopped_volumes()
+        for volume in volumes[1:]:
+            (volume / "data/state/data.mdb").write_bytes(b"corrupt" * 10000)
+        self.helm("zk", replicaCount=3)
+        self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", False)] * 3, "no node serves")
+        command = self.remedy("zk-troupe-0", "damaged` from the data directory of nodes 2 and 3")
+        self.switch_diagnostic_mode(True)
+        for node in 2, 3:
+            ours = {"zk-troupe-1": f"zk-troupe-{node - 1}", "damaged-2": f"damaged-{node}", "exec -i ": "exec -it "}
+            self.api.shell(self.manual("Recovery of corrupt volumes", **ours).block("sh"))
+        self.api.shell(command)
+        self.api.shell("kubectl delete persistentvolumeclaims data-zk-troupe-1 data-zk-troupe-2 --wait=false")
+        self.switch_diagnostic_mode(False)
+        self.settle("zk", 3)
+        self.assertIn("kept", self.troupe("zk-troupe-1", "cli", "get /a"))
+
+    def test_a_copy_of_a_release_in_another_namespace_is_a_clone(self):
+        volumes = self.stopped_volumes()
+        self.kubelet.unschedulable.update(("drill-troupe-0", "drill-troupe-1"))
+        # The kubelet has one namespace. So the copy gets other addresses by its release name, and the name of the original's ensemble.
+        manifest = self.api.shell(f"helm template drill {self.chart} --namespace=production --set=replicaCount=2")
+        manifest = manifest.replace('namespace: "production"', "namespace: default").replace(r'ensemble = \"drill', r'ensemble = \"zk')
+        self.addCleanup(self.api.shell, "kubectl delete -f -", input=manifest)
+        self.api.shell("kubectl apply -f -", input=manifest)
+        for n in 0, 1:
+            run("chown", "-R", "10001", self.fill_claim(f"drill-troupe-{n}", volumes[n] / "data"))
+        self.kubelet.unschedulable.clear()
+        self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", True)] * 2, "the clones serve")
+        self.assertNotIn("production", self.api.shell("kubectl exec drill-troupe-0 -- cat /etc/troupe/node.conf"))
+        self.settle("drill", 2)
+        self.assertIn("kept", self.troupe("drill-troupe-1", "cli", "get /a"))
+
+    def test_the_api_server_accepts_the_values_of_platforms(self):
+        extra = {"image": "a", "securityContext": yaml.safe_load(self.api.shell(f"helm show values {self.chart}"))["containerSecurityContext"]}
+        del extra["securityContext"]["enabled"]
+        values = {
+            "commonAnnotations": {"owner": "a"}, "sidecars": [{"name": "a", **extra}], "initContainers": [{"name": "b", **extra}],
+            "networkPolicy": {"allowExternal": False, "allowExternalEgress": False, "extraEgress": [{"ports": [{"port": 443}]}],
+                              "ingressNSMatchLabels": {"a": "b"}, "ingressNSPodMatchLabels": {"c": True}},
+            "service": {"type": "LoadBalancer", "loadBalancerSourceRanges": ["192.0.2.0/24"]}, "containerPorts": {"client": 2182},
+            "livenessProbe": {"enabled": True, "initialDelaySeconds": 30, "probeCommandTimeout": 3}, "startupProbe": {"enabled": False},
+            "resources": {"requests": {"memory": "2Gi"}, "limits": {"cpu": "250m"}}, "persistence": {"enabled": False},
+            "updateStrategy": {"type": "OnDelete"}, "metrics": {"enabled": True, "dashboard": {"enabled": True}},
+            "global": {"compatibility": {"openshift": {"adaptSecurityContext": "force"}}},
+            "extraDeploy": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "{{ .Release.Name }}"}}]}
+        self.kubelet.unschedulable.update(f"zk-troupe-{n}" for n in range(3))
+        self.helm("zk", **values)
+        self.wait(lambda: self.api.call("GET", "pods/zk-troupe-0"), "the pod is admitted")
+        self.api.shell("helm uninstall zk --cascade=foreground --wait")
 
     def crash_and_delete(self, *names):
         pods = [self.kubelet.pods[name] for name in names]
@@ -373,6 +441,14 @@ class Chart(UnderWrites):
             self.helm("zk", replicaCount=4)
             self.settle("zk", 4)
 
+    def fill_claim(self, pod, data):
+        """Returns the volume."""
+        claim = f"persistentvolumeclaims/data-{pod}"
+        self.wait(lambda: self.api.call("GET", claim), "the claim exists")
+        volume = self.kubelet.storage / self.api.call("GET", claim)["metadata"]["uid"]
+        shutil.copytree(data, volume / "data")
+        return volume
+
     def install_like_bitnami(self, zookeeper):
         """A release with the names and the selector of Bitnami's chart, and with the files of these servers in its claims."""
         size = len(zookeeper.nodes)
@@ -385,7 +461,7 @@ class Chart(UnderWrites):
             "replicas": size, "serviceName": "zk-zookeeper-headless", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
             "volumeClaimTemplates": [claim], "template": {"metadata": {"labels": labels}, "spec": {
                 "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}},
-                "containers": [{"name": "zookeeper", "image": "zookeeper",
+                "containers": [{"name": "zookeeper", "image": "mirror.example/zookeeper:3.9",
                                 "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}]}}}})
         chart = artifacts.scratch()
         (chart / "Chart.yaml").write_text("{apiVersion: v2, name: zookeeper, version: 1.0.0}")
@@ -393,19 +469,15 @@ class Chart(UnderWrites):
         (chart / "templates/all.yaml").write_text(yaml.safe_dump_all(objects))
         self.kubelet.unschedulable.update(f"zk-zookeeper-{n}" for n in range(size))
         self.api.shell(f"helm install zk {chart}")
-        volumes = []
-        for node in zookeeper.nodes:
-            path = f"persistentvolumeclaims/data-zk-zookeeper-{node - 1}"
-            self.wait(lambda: self.api.call("GET", path), "the claim exists")
-            volumes.append(self.kubelet.storage / self.api.call("GET", path)["metadata"]["uid"])
-            shutil.copytree(zookeeper.data(node), volumes[-1] / "data")
-            run("chown", "-R", "1001:1001", volumes[-1])
+        volumes = [self.fill_claim(f"zk-zookeeper-{node - 1}", zookeeper.data(node)) for node in zookeeper.nodes]
+        run("chown", "-R", "1001:1001", *volumes)
         return volumes
 
     def take_over(self, size):
         values = self.kubelet.storage / "values.yaml"
-        values.write_text(json.dumps({"replicaCount": size, "heapSize": 512}))
-        upgrade, stop, repeat = self.manual("Replace Bitnami's chart", **{"values.yaml": values}).block("sh").splitlines()
+        manual = self.manual("Replace Bitnami's chart", **{"values.yaml": values})
+        values.write_text(manual.block("yaml") + f"replicaCount: {size}\nheapSize: 512\n")
+        upgrade, stop, repeat = manual.block("sh").splitlines()
         self.assertRaisesRegex(AssertionError, "all checks have passed", self.api.shell, upgrade)
         self.assertEqual(self.api.call("GET", "services/zk-zookeeper")["spec"]["selector"]["app.kubernetes.io/component"], "zookeeper")
         self.api.shell(stop)
@@ -422,15 +494,21 @@ class Chart(UnderWrites):
         run(harness.EXECUTABLE, "cli", "-server", zookeeper.host(2), "create /a newest")
         zookeeper.kill()
         volumes = self.install_like_bitnami(zookeeper)
-        for refusal, values in {"set fullnameOverride=zk-zookeeper": "heapSize=512", "set takeOver=true": "nameOverride=zookeeper",
-                                "all 3 servers": "nameOverride=zookeeper,takeOver=true,replicaCount=1"}.items():
-            self.assertRaisesRegex(AssertionError, refusal, self.api.shell, f"helm upgrade zk {self.chart} --set={values}")
+        self.assert_refused("set fullnameOverride=zk-zookeeper", "heapSize=512")
+        self.assert_refused("set takeOver=true", "nameOverride=zookeeper")
+        self.apply(json.dumps(claim_named("data-zk-zookeeper-3")))
+        for refusal, values in (("all 3 servers", "replicaCount=1"), ("no server uses the claim data-zk-zookeeper-3", "replicaCount=5"),
+                                ("image still name", "image.tag=3.9"), ("image still name", "image.repository=zookeeper"),
+                                ("extraEnvVars has JVMFLAGS", "extraEnvVars[0].name=JVMFLAGS")):
+            self.assert_refused(refusal, "nameOverride=zookeeper,takeOver=true," + values)
         self.take_over(3)
         self.assertIn("newest", self.troupe("zk-zookeeper-0", "cli", "get /a"))
         self.follow_notes("zk")
         self.settle_set("zk-zookeeper", 3)
         for node, volume in enumerate(volumes, 1):
             run("diff", "-r", zookeeper.data(node), volume / "data")
+        for values in "replicaCount=3", "fullnameOverride=zk-zookeeper":
+            self.assert_refused("set fullnameOverride=zk-zookeeper,nameOverride=zookeeper", values)
 
     def take_over_standalone_server(self, size):
         zookeeper = zoo_servers.ZooKeeper(size=1)
@@ -472,21 +550,12 @@ class Chart(UnderWrites):
                 self.assertTrue(self.api.call("POST", kind + strict, one, group))
                 self.addCleanup(self.api.call, "DELETE", f"{kind}/{name}", group=group)
 
-    def delete_by_force(self, name):
-        """The preStop hooks of the last quorum would hold their pods for the whole grace period."""
-        pods = self.nodes()
-        self.api.call("DELETE", f"statefulsets/{name}", group="apis/apps/v1")
-        self.wait(lambda: all(pod.deleted.is_set() for pod in pods), "the pods are deleted")
-        for pod in pods:
-            pod.process.kill()
-
     def test_the_plain_manifest_is_rolled_and_grown_under_writes(self):
         manifest = (harness.SOURCE / "packaging/kubernetes/troupe.yaml").read_text()
         self.api.call("POST", "secrets", {"metadata": {"name": "troupe-links"}, "stringData": {"link-secret": secrets.token_hex(32)}})
         self.api.warnings.clear()
         self.apply(manifest)
         self.assertEqual(self.api.warnings, [])
-        self.addCleanup(self.delete_by_force, "troupe")
         self.settle_set("troupe", 3)
         service = self.api.call("GET", "services/troupe")["spec"]
         selected = self.api.call("GET", "pods?labelSelector=" + ",".join(map("=".join, service["selector"].items())))["items"]
@@ -505,6 +574,11 @@ class Chart(UnderWrites):
             for node, address in added.items():
                 self.troupe("troupe-0", "member", "add", node, address, "--config-file=/etc/troupe/node.conf")
             self.settle_set("troupe", 5)
+
+        self.kubelet.unschedulable.update(("troupe-3", "troupe-4"))
+        self.api.shell("kubectl delete pod troupe-3 troupe-4")  # The quorum now needs every other pod.
+        self.api.shell(self.manual("Without Helm").quoted("kubectl delete"))
+        self.wait(lambda: not self.nodes(), "no pod holds another")
 
 
 if __name__ == "__main__":
