@@ -14,7 +14,7 @@ read_release_arguments() {
   for word in "$@"; do
     case "$command $word" in
       *" --plain") preset=release executable=build/troupe ;;
-      *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64" | "release embedded") parts+=("$word") ;;
+      *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64" | "release embedded" | "release kubelet") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
       *) refuse_argument "$word" ;;
@@ -66,7 +66,7 @@ pack_parts() {
   mkdir -p "$artifacts"
   local part
   for part in "${parts[@]}"; do
-    [ "$part" != embedded ] || continue
+    [[ $part != embedded && $part != kubelet ]] || continue
     step "pack $part"
     case $part in
       deb)
@@ -106,13 +106,16 @@ release() {
   ! has_part deb || tests+='|^package/debian$'
   ! has_part embedded || tests+='|^package/'
   has_part deb || skipped=(-E '^package/debian$')
-  ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
   ! has_part chart || needed+=(zookeeper default-jre-headless)
+  ! has_part kubelet || tests+='|^release/real_kubelet$' needed+=(qemu-system-x86 mmdebstrap e2fsprogs)
+  ! has_part kubelet || has_part chart || parts+=(chart)
+  ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
   ! has_part client || needed+=(clang libgtest-dev)
   ! has_part arm64 || needed+=(qemu-user)
   step "install"
   install_for_parts "${needed[@]}"
-  ! has_part chart || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client etcd
+  ! has_part chart || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client kubernetes-node etcd
+  ! has_part kubelet || [ -e build/guest/complete ] || tests/release/guest/make-root build/guest
   ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
   ! has_part archive || install_rclone
   pack_parts

@@ -10,6 +10,8 @@ import harness
 
 
 class UnderWrites(unittest.TestCase):
+    write_pause_s = 0.05
+
     def wait(self, condition, what):
         harness.wait_until(condition, what)
 
@@ -22,7 +24,7 @@ class UnderWrites(unittest.TestCase):
         done = threading.Event()
 
         def write():
-            while not done.wait(0.05):
+            while not done.wait(self.write_pause_s):
                 with contextlib.suppress(ConnectionLoss):
                     acknowledged.append(client.create("/w", sequence=True)[1:])
         writer = threading.Thread(target=write, daemon=True)
