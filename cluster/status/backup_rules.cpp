@@ -13,6 +13,11 @@ namespace {
 finding no_backups(const ensemble_view& view) {
   const node_commands node(view, command_node(view));
   finding found{"backup-not-configured", severity::info, 0, "no backups are configured"};
+  if (node.deployed().started_by == deployment::kind::kubernetes) {
+    found.remedies.push_back(
+        {"Set the chart's value `backup.to`, or the key `backup` in the ConfigMap of a manifest."});
+    return found;
+  }
   found.remedies.push_back(
       {"Add `backup = {to = \"DIRECTORY\"}` to the configuration of every node, and restart one node at a time.",
        node.safe_restart()});

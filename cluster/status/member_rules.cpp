@@ -37,6 +37,9 @@ std::string members_setting(const zab::membership& members, bool is_zoo_cfg) {
 
 remedy write_members(const ensemble_view& view, node_id id, const zab::membership& list) {
   const node_commands node(view, id);
+  if (node.deployed().started_by == deployment::kind::kubernetes)
+    return {"Set the chart's value `replicaCount`, or the ConfigMap of a manifest, so that the pods get `" +
+            members_setting(list, node.deployed().is_zoo_cfg) + "`."};
   return {"Write `" + members_setting(list, node.deployed().is_zoo_cfg) + "` into " + node.config_file() +
               (node.deployed().is_zoo_cfg ? ", one entry on each line" : "") + ", and reload the node.",
           node.reload()};

@@ -80,9 +80,11 @@ remedy repair_slow_disk(const ensemble_view& view, node_id id) {
 
 remedy repair_checkpoint_volume(const ensemble_view& view, node_id id) {
   const node_commands node(view, id);
+  // A pod may not read the kernel log, but its description names its machine and its volume.
+  const bool is_pod = node.deployed().started_by == deployment::kind::kubernetes;
   return {"Repair the volume of " + node.data_dir() + "/state on " + node_text(id) +
-              ". The kernel log names a device that hangs.",
-          node.on_node("dmesg | tail"),
+              ". The kernel log of its machine names a device that hangs.",
+          is_pod ? node.start() : node.on_node("dmesg | tail"),
           {action::repair_checkpoint_volume, {id}}};
 }
 

@@ -595,6 +595,13 @@ TEST_CASE("backups that are missing, late, failing or have a gap are reported") 
   CHECK(s.ids() == names{expected});
 }
 
+TEST_CASE("a pod is not told to read the kernel log") {
+  scene s;
+  s.view.find(1)->deployed = deployment{.started_by = deployment::kind::kubernetes, .name = "prod/troupe-0"};
+  s.report(1).checkpoint_stalled = true;
+  CHECK(s.first().remedies.at(0).command == "kubectl describe pod -n prod troupe-0");
+}
+
 TEST_CASE("commands fit the deployment, and quote what a peer has reported") {
   scene s;
   auto& deployed = s.view.find(2)->deployed.value();
