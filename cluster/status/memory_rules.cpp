@@ -29,7 +29,8 @@ finding low_memory(const ensemble_view& view, const node_report& report) {
   if (!missing.empty() && !safe_to_stop(view, report.id).safe) add_start_remedies(view, missing, found.remedies);
   found.remedies.push_back(raise_memory(view, report.id));
   found.remedies.push_back(
-      {"Or find the clients that create the znodes and watches.", node_commands(view, report.id).for_http_port("top")});
+      {"Or delete znodes, which is not refused, and find the clients that create the znodes and watches.",
+       node_commands(view, report.id).for_http_port("top")});
   return found;
 }
 
