@@ -383,13 +383,20 @@ remedy gain_fault_tolerance(const ensemble_view& view) {
             node.for_node("member sync"),
             {action::equalize_votes}};
   }
-  const auto can_vote = [&](const zab::member& one) { return one.observer && !is_outgrown(view, one.id); };
-  const auto observer = std::ranges::find_if(members, can_vote);
-  if (observer != members.end()) {
-    return {"Give the observer, " + node_text(observer->id) + ", a vote.",
-            node.for_ensemble("member promote " + std::to_string(observer->id)),
-            {action::promote_observer, {observer->id}}};
+  std::vector<remedy> repairs;
+  for (const auto& one : members) {
+    if (!one.observer || is_outgrown(view, one.id)) continue;
+    // The leader refuses a vote to an observer that is not in sync. A leader of an earlier release does not report that.
+    if (view.sync_of(one.id) == sync_state::in_sync || view.report_of(view.leader()) == nullptr) {
+      return {"Give the observer, " + node_text(one.id) + ", a vote.",
+              node.for_ensemble("member promote " + std::to_string(one.id)),
+              {action::promote_observer, {one.id}}};
+    }
+    const auto fault = view.is_down(one.id) ? node_down(view, one.id) : node_behind(view, one.id);
+    repairs.push_back(fault ? fault->remedies.at(0) : reconnect_to_leader(view, one.id));
+    repairs.back().text.insert(0, "The observer, " + node_text(one.id) + ", can get a vote once it is in sync. ");
   }
+  if (!repairs.empty()) return repairs.front();
   return {
       "Start another node, and add it as a voter.", node.for_ensemble("member add ID HOST:PORT"), {action::add_voter}};
 }

@@ -595,6 +595,14 @@ TEST_CASE("backups that are missing, late, failing or have a gap are reported") 
   CHECK(s.ids() == names{expected});
 }
 
+TEST_CASE("an observer that is down is started before it is given a vote") {
+  scene s;
+  s.view.members.members[1].observer = true;
+  CHECK(s.first().remedies.at(0).step.what == action::promote_observer);
+  s.stop(2);
+  for (const auto& found : diagnose(s.view)) CHECK(found.remedies.at(0).step.what != action::promote_observer);
+}
+
 TEST_CASE("a pod is not told to read the kernel log") {
   scene s;
   s.view.find(1)->deployed = deployment{.started_by = deployment::kind::kubernetes, .name = "prod/troupe-0"};
