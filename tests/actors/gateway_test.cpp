@@ -230,7 +230,10 @@ TEST_CASE("a client that never reads its events is closed at the bound, others a
   o.max_output = 8 << 20;
   gateway_fixture f(o);
   auto slow = session(f.port);
-  for (int i = 0; i < 64; ++i) slow.send(frame("many 1000000"));
+  // In one write, because the gateway reads no further request while the first events are unread.
+  std::string requests;
+  for (int i = 0; i < 64; ++i) requests += frame("many 1000000");
+  slow.send(requests);
   f.log.wait([&] { return f.log.closed == 1; });
   auto c = session(f.port);
   c.send(frame("x"));
