@@ -125,7 +125,8 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
 
 /// "Start the node. If it runs already, check the network. Restart a process that does not answer."
 bool remedy_steps::revive(node& one) {
-  const bool was_out_of_service = !std::exchange(one.in_service, true);
+  // A machine that is not a member stays off: its file may describe an ensemble of its own.
+  const bool was_out_of_service = nodes_.membership().find(one.id) != nullptr && !std::exchange(one.in_service, true);
   if (std::exchange(one.forsaken, false) || one.paused || was_out_of_service) {
     restart(one);
     return true;
