@@ -46,14 +46,14 @@ std::uint32_t place_of(const std::filesystem::path& data_dir) {
                              path.lexically_relative(root).string());
 }
 
+}  // namespace
+
 backup::saved_record record_of_repository(std::uint64_t id, std::uint32_t location) {
   backup::saved_record saved;
   saved.record.state.repository_id = id;
   saved.record.state.location = location;
   return saved;
 }
-
-}  // namespace
 
 backup::saved_record read_archive_file(const std::filesystem::path& data_dir) {
   const auto name = data_dir / archive_file_name;

@@ -8,6 +8,8 @@
 
 namespace troupe::actors {
 
+/// Names the repository, and no worker or backup.
+backup::saved_record record_of_repository(std::uint64_t id, std::uint32_t location);
 /// Empty if there is no file. Of a record from before a restore or recovery, only the repository id is kept.
 /// The token of the lease is kept only if the file was written in this place since the machine has booted: any other may be a clone's.
 backup::saved_record read_archive_file(const std::filesystem::path& data_dir);

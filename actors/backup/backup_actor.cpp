@@ -18,7 +18,7 @@ constexpr level_t long_lease_since = 6;
 
 backup::clock_reading read_clocks(const environment& env) { return {env.monotonic_ms(), env.wall_ms()}; }
 
-backup::coordinator make_coordinator(const node_config& config, const environment& env) {
+backup::coordinator make_coordinator(const node_config& config, bool starts_empty, const environment& env) {
   backup::coordinator_settings settings;
   settings.self = config.id;
   settings.incarnation = env.random_number();
@@ -29,6 +29,8 @@ backup::coordinator make_coordinator(const node_config& config, const environmen
   } catch (const std::exception& e) {
     spdlog::warn(fmt::format("backup: {}; the state is taken from the other nodes and the repository", e.what()));
   }
+  // An empty node may join a recovered ensemble. That ensemble numbers its records anew, so it would take this one for newer.
+  if (starts_empty) saved = record_of_repository(saved.record.state.repository_id, saved.record.state.location);
   return {settings, saved, read_clocks(env)};
 }
 
@@ -42,12 +44,13 @@ void log_notice(const backup::notice& line) {
 
 }  // namespace
 
-backup_actor::backup_actor(caf::actor_config& cfg, node_config config, const environment& env, backup_stats& stats)
+backup_actor::backup_actor(caf::actor_config& cfg, node_config config, bool starts_empty, const environment& env,
+                           backup_stats& stats)
     : isolated_actor(cfg, nullptr, "backup"),
       config_(std::move(config)),
       env_(env),
       stats_(stats),
-      coordinator_(make_coordinator(config_, env)) {}
+      coordinator_(make_coordinator(config_, starts_empty, env)) {}
 
 caf::behavior backup_actor::make_behavior() {
   return inbox::receive([this](boxed<msg::progress>& now) { on_progress(*now); },

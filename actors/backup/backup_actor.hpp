@@ -26,7 +26,7 @@ struct backup_recipients {
 
 class backup_actor : public isolated_actor<backup_inbox, backup_recipients> {
  public:
-  backup_actor(caf::actor_config&, node_config, const environment&, backup_stats&);
+  backup_actor(caf::actor_config&, node_config, bool starts_empty, const environment&, backup_stats&);
   caf::behavior make_behavior() override;
 
  private:

@@ -142,7 +142,7 @@ class node_process {
     node_tls tls(config_, stats_, audit_.get());
     const core_options how{host_, &log_thread_, types_.requests, data.mirror && !data.mirror->note.taken_over};
     all_ = spawn_core(system_, config_, data.storage, how, env_, stats_);
-    spawn_ports(ports, std::move(data.links), tls);
+    spawn_ports(ports, data.links, tls);
     spawn_services(data);
     connect_actors();
 
@@ -251,7 +251,8 @@ class node_process {
       all_.node_actors = spawn<node_actors>(system_, config_, all_.feed, types_.actors, stragglers_,
                                             node_actors_settings{.board = &stats_.extensions});
     }
-    if (config_.backup.on()) all_.backup = spawn<backup_actor, caf::detached>(system_, config_, env_, stats_.backups);
+    if (config_.backup.on())
+      all_.backup = spawn<backup_actor, caf::detached>(system_, config_, data.links.fresh, env_, stats_.backups);
     if (config_.peer_address)
       all_.port_mover = spawn<port_mover, caf::detached>(system_, file_, config_, data.client_address, env_,
                                                          stats_.members, stats_.contacts, stats_.events);
@@ -372,6 +373,8 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   accept_data_shared_with_observers(config);
   auto data = open_node_data(given, config);   // It holds the lock of the data directory until all actors have ended.
   if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
+  // The repository belongs to the ensemble that has fenced the node.
+  if (config.fenced_by != 0) config.backup = {};
   if (config.backup.on() && backup::is_drill(data.links.mark)) {
     spdlog::warn("this node belongs to a restore drill (restore --drill), so the key `backup` is ignored");
     config.backup = {};

@@ -109,16 +109,26 @@ class Service(unittest.TestCase):
 
     def test_voters_that_miss_a_restore_join_later(self):
         self.start(3)
+        # Each start assigns the backups anew, so the old ensemble has a later assignment than the restored one will have.
+        for value in b"second start", b"third start":
+            self.machines.stop()
+            self.machines.up()
+            self.write(value)
         self.machines.stop()
         self.machines.lose_disks(1)
         self.sh(1, f"install -o {USER} /dev/null {DATA}/resync")
         self.assertIn("node 3 is unreachable", self.sh(1, f"sudo troupe restore {CONFIG}"))
         self.machines.start()
-        self.write(b"restored", archived=False)
+        self.write(b"restored")
+        logs = [self.machines.server_log(node).from_now() for node in self.machines.nodes]
         for node in 2, 3:
             self.sh(node, self.remedy("node-fenced", "resync", node))
         self.assert_serves(b"restored")
         self.machines.wait_for(lambda: sorted(map(self.machines.mode, self.machines.nodes), key=str) == ["follower", "follower", "leader"], "all vote")
+        self.write(b"archived again")
+        self.machines.stop()
+        for log in logs:
+            self.assertNotRegex(log.wait_for("SIGTERM: stopping"), "--take-over|lease on the repository to expire")
 
     def test_writes_that_an_outage_kept_from_the_repository_are_restored(self):
         self.start(1)
