@@ -203,6 +203,7 @@ class DamagedRepository(ScheduledBackups):
         self.wait_for_metric("backup_healthy", equal=1)
 
         self.repository.rename(self.dir / "lost")
+        self.assertIn("No such file or directory; create or mount", harness.run("backup", "init", f"--to={self.repository}")[2])
         self.repository.mkdir()
         client.set("/", b"while it runs")
         self.wait_for_metric("backup_repository_available", equal=0)

@@ -51,9 +51,10 @@ class directory_target : public target {
  public:
   explicit directory_target(const target_options& o)
       : directory_(o.directory), scratch_(o.scratch.empty() ? o.directory : o.scratch) {
-    std::error_code ignored;
-    if (!fs::is_directory(directory_, ignored))
-      throw storage_error(directory_.string() + ": is not a directory; create or mount the backup repository");
+    std::error_code error;
+    if (fs::is_directory(directory_, error)) return;
+    throw storage_error(directory_.string() + ": " + (error ? error.message() : "is not a directory") +
+                        "; create or mount the backup repository");
   }
 
   const fs::path& scratch() const override { return scratch_.path(); }
