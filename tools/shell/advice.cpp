@@ -76,7 +76,7 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
     case zk::err::not_read_only:
       return "This server has lost its quorum: it is read-only until a quorum is back";
     case zk::err::system_error:
-      return "Troupe returns this error when the ensemble lacks disk space or memory: see `troupe why`";
+      return "Troupe returns this error when the ensemble lacks disk space or memory: see `troupe status`";
     case zk::err::unimplemented:
       return "This server does not support the request";
     default:
