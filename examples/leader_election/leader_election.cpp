@@ -17,7 +17,7 @@ caf::behavior worker(caf::event_based_actor* self, caf::actor client, int number
                            {.line = {.path = "/example/leader", .data = name}, .who = caf::actor(self)});
   return {
       [=](const recipes::elected& e) {
-        // Whatever it commands, it says its number with it: who has heard a later one refuses it.
+        // Send the fencing token with every command, so that receivers can reject a deposed leader.
         caf::aout(self) << name << " leads, number " << e.fencing << std::endl;
         self->delayed_send(self, 100ms, caf::exit_msg{self->address(), caf::exit_reason::user_shutdown});
       },
