@@ -91,12 +91,12 @@ def stale_shares(ensemble, seconds, loaded):
 
 
 def stale_reads(machine, how):
-    """One long run for each side, because a small share needs many reads."""
     if how.nodes < 2:
         raise servers.Failure("stale reads need at least 2 nodes; raise --nodes")
     rows = {}
     for condition in ("idle", "loaded"):
-        for ensemble in warm_ensembles(machine, how):
-            for pair, run in stale_shares(ensemble, how.runs * how.seconds, condition == "loaded").items():
-                rows.setdefault("%s: %s" % (condition, pair), ("%", []))[1].append([run])
+        ensembles = warm_ensembles(machine, how)
+        turns = [[stale_shares(ensemble, how.seconds, condition == "loaded") for ensemble in ensembles] for _ in range(how.runs)]
+        for pair in turns[0][0]:
+            rows["%s: %s" % (condition, pair)] = "%", [[shares[pair] for shares in side] for side in zip(*turns)]
     return rows

@@ -55,11 +55,11 @@ def migrate(count, cut_over):
 
 
 def migration(machine, how):
-    """Once for each kind of cut-over, because each needs a ZooKeeper that is filled anew."""
+    """Each cut-over needs a ZooKeeper that is filled anew."""
     machine.stop()
     count = how.size(1_000_000)
-    sealed, stopped = migrate(count, seal), migrate(count, guided)
+    sealed, stopped = ([migrate(count, cut_over) for _ in range(how.runs)] for cut_over in (seal, guided))
     size = " %s" % format(count, ",")
-    return {"migration: mirror" + size: ("s", [[{"value": sealed[0]}, {"value": stopped[0]}]]),
-            "migration: seal" + size: ("ms", [[{"value": sealed[1]}]]),
-            "migration: guided" + size: ("ms", [[{"value": stopped[1]}]])}
+    return {"migration: mirror" + size: ("s", [[{"value": seconds} for seconds, _ in sealed + stopped]]),
+            "migration: seal" + size: ("ms", [[{"value": pause} for _, pause in sealed]]),
+            "migration: guided" + size: ("ms", [[{"value": pause} for _, pause in stopped]])}

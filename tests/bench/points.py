@@ -35,19 +35,18 @@ def restart(ensemble, path, cold=False):
 
 def fill(machine, how):
     count = how.size(1_000_000)
-    fills, restarts, cold_restarts = [], [], []
-    for ensemble in machine.all(fresh=True):
-        fills.append([run_of(servers.zkload(ensemble, "--fill", count, *MANY))])
-        # At once: later the other one would still be collecting garbage and writing snapshots.
-        restarts.append([])
-        cold_restarts.append([])
-        for _ in range(how.runs):
-            restarts[-1].append(restart(ensemble, last_path(count)))
-            cold_restarts[-1].append(restart(ensemble, last_path(count), cold=True))
-        ensemble.kill_all()
+
+    def measure(ensemble):
+        runs = (run_of(servers.zkload(ensemble, "--fill", count, *MANY)),
+                restart(ensemble, last_path(count)), restart(ensemble, last_path(count), cold=True))
+        ensemble.kill_all()  # Its garbage collection and snapshots would disturb the other side.
+        return runs
+
+    turns = [list(map(measure, machine.all(fresh=True))) for _ in range(how.runs)]
     machine.stop()
-    size = " %s" % format(count, ",")
-    return {"fill" + size: ("ops/s", fills), "restart" + size: ("s", restarts), "restart: cold" + size: ("s", cold_restarts)}
+    units = {"fill": "ops/s", "restart": "s", "restart: cold": "s"}
+    return {"%s %s" % (name, format(count, ",")): (unit, [[runs[row] for runs in side] for side in zip(*turns)])
+            for row, (name, unit) in enumerate(units.items())}
 
 
 def echo_limit(_, how):
@@ -121,9 +120,10 @@ def grown(machine, how, size, measure, settings=None):
     """`measure(ensemble, count)` is back with {name: (unit, run)}; of the whole and of a tenth, each in a fresh ensemble."""
     whole = how.size(size)
     rows = {}
-    for count in (whole, max(1, whole // 10)):
-        for name, (unit, run) in measure(machine.troupe(fresh=True, settings=settings), count).items():
-            rows.setdefault("%s %s" % (name, format(whole, ",")), (unit, []))[1].append([run])
+    for _ in range(how.runs):
+        for side, count in enumerate((whole, max(1, whole // 10))):
+            for name, (unit, run) in measure(machine.troupe(fresh=True, settings=settings), count).items():
+                rows.setdefault("%s %s" % (name, format(whole, ",")), (unit, ([], [])))[1][side].append(run)
     machine.stop()
     return rows
 
