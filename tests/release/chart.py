@@ -362,17 +362,27 @@ class Chart(UnderWrites):
         self.settle("zk", 3)
         self.assertIn("kept", self.troupe("zk-troupe-1", "cli", "get /a"))
 
-    def test_a_copy_of_a_release_in_another_namespace_is_a_clone(self):
+    def start_copy_of_release(self, size):
         volumes = self.stopped_volumes()
-        self.kubelet.unschedulable.update(("drill-troupe-0", "drill-troupe-1"))
+        self.kubelet.unschedulable.update(f"drill-troupe-{n}" for n in range(size))
         # The kubelet has one namespace. So the copy gets other addresses by its release name, and the name of the original's ensemble.
-        manifest = self.api.shell(f"helm template drill {self.chart} --namespace=production --set=replicaCount=2")
+        manifest = self.api.shell(f"helm template drill {self.chart} --namespace=production --set=replicaCount={size}")
         manifest = manifest.replace('namespace: "production"', "namespace: default").replace(r'ensemble = \"drill', r'ensemble = \"zk')
         self.addCleanup(self.api.shell, "kubectl delete -f -", input=manifest)
         self.api.shell("kubectl apply -f -", input=manifest)
-        for n in 0, 1:
+        for n in range(size):
             run("chown", "-R", "10001", self.fill_claim(f"drill-troupe-{n}", volumes[n] / "data"))
         self.kubelet.unschedulable.clear()
+
+    def test_a_single_clone_is_recovered_by_its_remedy(self):
+        self.start_copy_of_release(1)
+        self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", False)], "the clone has no quorum")
+        self.api.shell(self.remedy("drill-troupe-0", "make it an ensemble of its own") + " --yes")
+        self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", True)], "the clone serves")
+        self.assertIn("kept", self.troupe("drill-troupe-0", "cli", "get /a"))
+
+    def test_a_copy_of_a_release_in_another_namespace_is_a_clone(self):
+        self.start_copy_of_release(2)
         self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", True)] * 2, "the clones serve")
         self.assertNotIn("production", self.api.shell("kubectl exec drill-troupe-0 -- cat /etc/troupe/node.conf"))
         self.settle("drill", 2)

@@ -94,6 +94,21 @@ class RealKubelet(UnderWrites):
         harness.close_client(client)
         self.wait_for_status("[memory-low]")
 
+    def stop_held_pod(self) -> None:
+        def is_held() -> bool:
+            return "stopping" in self.api.shell("kubectl exec zk-troupe-1 -- sh -c 'nc -d -w 2 $POD_IP 2682 | head -n 2' || true")
+
+        def phase() -> str | None:
+            return (self.api.call("GET", "pods/zk-troupe-1") or {}).get("status", {}).get("phase")
+        self.api.shell("kubectl cordon $(kubectl get nodes --output=name)\n"
+                       "kubectl delete pod zk-troupe-2 --grace-period=1\n"
+                       "kubectl delete pod zk-troupe-1 --wait=false")
+        self.wait(is_held, "the hook of the pod runs")
+        self.api.shell(self.manual("Updates").quoted("kubectl exec"))
+        # The deadline is half of the grace period, at whose end the kubelet would stop the pod.
+        harness.wait_until(lambda: phase() == "Pending", "the pod is replaced", 300, 2)
+        self.api.shell("kubectl uncordon $(kubectl get nodes --output=name)")
+
     def roll_back_bad_revision(self) -> None:
         self.helm(config={"tik": "1s"})
         self.wait(lambda: any("unknown key" in container["lastState"].get("terminated", {}).get("message", "")
@@ -119,8 +134,11 @@ class RealKubelet(UnderWrites):
         with step("install"):
             self.helm(**VALUES)
             self.settle(3, 192)
-            client = self.connect()
-            client.create("/first", b"kept")
+            self.api.shell("kubectl exec zk-troupe-1 -- troupe cli create /first kept")
+        with step("stop a pod that the quorum needs"):
+            self.stop_held_pod()
+            self.settle(3, 192)
+        client = self.connect()
         with self.writes(client):
             with step("upgrade to a larger memory limit"):
                 self.helm(resources={"limits": {"memory": "256Mi"}})
