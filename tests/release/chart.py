@@ -374,10 +374,8 @@ class Chart(UnderWrites):
             run("chown", "-R", "10001", self.fill_claim(f"drill-troupe-{n}", volumes[n] / "data"))
         self.kubelet.unschedulable.clear()
 
-    def test_a_single_clone_is_recovered_by_its_remedy(self):
+    def test_a_copy_of_one_volume_serves_standalone(self):
         self.start_copy_of_release(1)
-        self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", False)], "the clone has no quorum")
-        self.api.shell(self.remedy("drill-troupe-0", "make it an ensemble of its own") + " --yes")
         self.wait(lambda: [pod.status for pod in self.nodes()] == [("Running", True)], "the clone serves")
         self.assertIn("kept", self.troupe("drill-troupe-0", "cli", "get /a"))
 
