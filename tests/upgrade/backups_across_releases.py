@@ -70,7 +70,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         os.remove(foreign.path(1, "data", "restored"))
         foreign.configure(1, {**self.settings, "ensemble": '"%s"' % self.manifests()[0]["ensemble"]})
         foreign.up()
-        foreign.server_log().wait_for("is of another ensemble" if self.began_with_id() else "nothing links the backup")
+        foreign.server_log().wait_for("is of another ensemble" if self.began_with_id() else "has backups of another ensemble")
         return foreign
 
     def replace(self, node, executable):
