@@ -98,9 +98,14 @@ void lmdb_env::open() {
     MDB_envinfo info;
     if (auto rc = mdb_env_info(env_, &info)) fail("open", rc);
     map_size_ = info.me_mapsize;  // larger than asked for if what is there needs more
-    if (auto have = file_bytes(); used_bytes() > have && !fresh &&
-                                  !pages_are_free(*system_medium().open(file_, medium::mode::read), page_size_,
-                                                  have / page_size_, used_bytes() / page_size_))
+    const auto have = file_bytes();
+    const bool lacks_pages = !fresh && used_bytes() > have &&
+                             !pages_are_free(*system_medium().open(file_, medium::mode::read), page_size_,
+                                             have / page_size_, used_bytes() / page_size_);
+    // If a running node has committed meanwhile, the size and the pages that were read belong to different commits.
+    MDB_envinfo later;
+    if (auto rc = mdb_env_info(env_, &later)) fail("open", rc);
+    if (lacks_pages && later.me_last_txnid == info.me_last_txnid)
       throw data_damage(file_.string() + ": truncated: has " + std::to_string(have) + " bytes, needs " +
                         std::to_string(used_bytes()));
     if (access_ == access::read_only) require_readable(directory_);
