@@ -134,7 +134,10 @@ bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body
               fmt::format("fenced: node {} was recovered into a new ensemble, so this node stops serving", said.from),
           .restarts = true});
     drop(l, step.error);
-    if (l.greeting.dialed != 0) stats_.contacts.set_problem(l.greeting.dialed, step.error, said.expects_us_at);
+    // A peer that doubts our address calls back, and that call can overtake its refusal.
+    const auto dialed = l.greeting.dialed;
+    if (dialed != 0 && peers_[dialed].up == nullptr)
+      stats_.contacts.set_problem(dialed, step.error, said.expects_us_at);
     return false;
   }
   touch(l);

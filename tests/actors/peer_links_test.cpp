@@ -306,6 +306,27 @@ TEST_CASE("a node that finds a wrong id at a member's address says so, and names
   CHECK(tells());
 }
 
+TEST_CASE("a refusal that arrives after the peer has called back does not count against this node") {
+  const auto one = any_port();  // the test plays node 1
+  node_alone two(options_of(2, {{1, "127.0.0.1", one.port}, {2, "", 0}}));
+  pollfd dialled{one.fd.get(), POLLIN, 0};
+  REQUIRE(::poll(&dialled, 1, -1) == 1);
+  const unique_fd call(::accept4(one.fd.get(), nullptr, nullptr, SOCK_CLOEXEC));
+
+  client call_back(two.port);
+  call_back.send(node_alone::hello("e", 1, 2));
+  two.node->broadcasts.wait(is_up);
+
+  peer::hello_result misplaced;
+  misplaced.from = 2;
+  misplaced.expected_at = {"127.0.0.1", two.port};
+  const auto refusal = raw(1, peer::answer_hello(options_of(1, {}), misplaced, first_level).view());
+  REQUIRE(::send(call.get(), refusal.data(), refusal.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(refusal.size()));
+  char ignored = 0;
+  while (::recv(call.get(), &ignored, 1, 0) > 0) continue;
+  two.f.on_loop([&] { CHECK(two.node->stats.contacts.get()[1].expects_us_at.port == 0); });
+}
+
 TEST_CASE("a link that breaks is dialled again soon, one that breaks again and again later and later") {
   loop_fixture f;
   auto one = any_port();  // the test plays node 1
