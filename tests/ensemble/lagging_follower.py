@@ -133,6 +133,8 @@ class StallingNetwork:
 
 
 class StalledSnapshot(SnapshotTest):
+    settings = {**SnapshotTest.settings, "peer-timeout": "3s", "sync-timeout": "5s"}  # ./dev tsan would raise these defaults.
+
     def test_a_snapshot_arrives_over_a_narrow_connection_that_keeps_stalling_beyond_the_timeouts(self):
         top = self.make_snapshot_necessary(znodes=60)
         # Less than half of the snapshot passes between two stalls. Each stall outlasts peer-timeout and sync-timeout.
