@@ -21,7 +21,8 @@ struct limits {
   std::size_t max_delayed = 256;  ///< requests of a delayed connection
   std::size_t max_delayed_bytes = 64 << 10;
   std::size_t pause_output = mib;
-  std::size_t max_output = 64 * mib;  ///< of unread events, which cannot wait: the connection is closed
+  /// Of unread events, which cannot wait: the connection is closed. Also of all that a blocked client may hold.
+  std::size_t max_output = 64 * mib;
 };
 
 struct connection {
@@ -48,6 +49,7 @@ struct connection {
   std::size_t reply_bytes = 0;  ///< delivered, and not yet reported to the commit actor as sent
   std::size_t event_bytes = 0;  ///< as counted in the pool
   bool has_shared_reply = false;
+  bool ignores_output = false;  ///< it took none of its unsent output during the last tick
   bool is_report_due = false;
   bool is_watched = false;  ///< each tick looks at it
   std::int64_t answered_ms = 0;

@@ -94,12 +94,20 @@ void flow_control::set_delayed(connection& conn, bool for_memory, bool is_delaye
 
 /// Whether the connection would be at one of its limits with `factor` times its load.
 bool flow_control::exceeds_own_limits(const connection& conn, std::size_t factor) const {
+  const auto cost_bytes = cost_of(conn.outstanding, conn.outstanding_bytes);
+  if (cost_bytes * factor >= pool_.sizes.reserve_bytes && !has_room_for_input()) return true;
+  if (may_be_blocked(conn)) return cost_bytes + conn.unsent() >= limits_.max_output;
   const bool is_delayed = conn.is_delayed();
   return conn.unanswered() * factor >= (conn.throttled ? limits_.max_delayed : limits_.max_outstanding) ||
          conn.outstanding_bytes * factor >= (is_delayed ? limits_.max_delayed_bytes : own_outstanding_limit_) ||
-         conn.unsent() * factor >= pause_output_ ||
-         (cost_of(conn.outstanding, conn.outstanding_bytes) * factor >= pool_.sizes.reserve_bytes &&
-          !has_room_for_input());
+         conn.unsent() * factor >= pause_output_;
+}
+
+/// A client with one thread, such as kazoo, reads no replies while it is blocked in a write. Waiting for it would be a
+/// deadlock, so it is read on with memory that nobody else needs.
+bool flow_control::may_be_blocked(const connection& conn) const {
+  if (!conn.ignores_output || conn.throttled) return false;
+  return request_bytes() < request_limit_ / 2 && std::max(pool_.used(), event_bytes_) < pool_.capacity / 2;
 }
 
 /// A part of the limits over all connections is reserved for connections with few requests, so that these are still
@@ -165,9 +173,13 @@ void flow_control::resume_waiting(std::int64_t now_ms) {
 // ---- Output
 
 void flow_control::on_flushed(connection& conn, std::int64_t now_ms) {
-  const auto events = std::min(conn.out.own_bytes(), conn.unsent() - std::min(conn.unsent(), conn.reply_bytes));
+  // The commit actor counts only replies to reads, and keeps those within the window.
+  const auto own_bytes = conn.out.own_bytes();
+  const auto events = std::max(std::min(own_bytes, conn.unsent() - std::min(conn.unsent(), conn.reply_bytes)),
+                               own_bytes - std::min(own_bytes, pool_.sizes.window_bytes));
   event_bytes_ += events - std::exchange(conn.event_bytes, events);
   if (conn.unsent() != 0) watch(conn, now_ms);
+  if (conn.unsent() == 0) conn.ignores_output = false;
   // Small replies are reported in bulk. Until then, they count in the connection's reserve.
   constexpr std::size_t many_connections = 64;
   const auto sent = sent_reply_bytes(conn);
@@ -222,10 +234,12 @@ void flow_control::on_tick(std::int64_t now_ms) {
 }
 
 void flow_control::look_after(connection& conn, std::int64_t now_ms) {
-  // The pings of a paused connection stay unread, so taking its output is the client's sign of life.
+  // The pings of a paused connection stay unread, and some clients send none while they receive a large reply. So
+  // taking its output is the client's sign of life.
   const bool takes_output = transport_.takes_output(conn);
-  if (takes_output && conn.paused) transport_.report_alive(conn);
-  if (takes_output || conn.unsent() == 0) conn.output_moved_ms = now_ms;
+  if (takes_output && (conn.paused || conn.unsent() >= pause_output_)) transport_.report_alive(conn);
+  conn.ignores_output = !takes_output && conn.unsent() != 0;
+  if (!conn.ignores_output) conn.output_moved_ms = now_ms;
   const auto stalled_before_ms = now_ms - pool_.sizes.stall_ms;
   const bool holds_output = conn.unsent() > pool_.sizes.reserve_bytes || conn.has_shared_reply;
   if (holds_output && pool_.is_short() && conn.output_moved_ms < stalled_before_ms)
@@ -237,6 +251,7 @@ void flow_control::look_after(connection& conn, std::int64_t now_ms) {
     if (holds_input && conn.output_moved_ms < stalled_before_ms) return transport_.close_stalled(conn, stall::output);
     if (holds_input && conn.throttled) return transport_.close_stalled(conn, stall::tenant);
   }
+  if (conn.paused && may_be_blocked(conn)) return transport_.read_on(conn);
   if (!needs_keep_alive(conn, now_ms)) return;
   conn.answered_ms = now_ms;
   transport_.send_keep_alive(conn);

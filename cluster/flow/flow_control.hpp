@@ -130,6 +130,7 @@ class flow_control {
 
   request_load& load_of(const connection& conn) { return conn.is_delayed() ? delayed_ : own_; }
   bool exceeds_own_limits(const connection&, std::size_t factor) const;
+  bool may_be_blocked(const connection&) const;
   bool may_use_reserve(const connection&) const;
   request_load with_reserve() const;
   request_load without_reserve() const {

@@ -3,6 +3,7 @@
 import concurrent.futures
 import os
 import select
+import socket
 import ssl
 import struct
 import unittest
@@ -10,7 +11,7 @@ import unittest
 import harness
 import scenario
 import zoo_servers
-from paced_clients import SESSION_TIMEOUT_MS, Pace, PacedActorClient, PacedClient, raw
+from paced_clients import SESSION_TIMEOUT_MS, WINDOW_BYTES, Pace, PacedActorClient, PacedClient, raw
 
 only_troupe = unittest.skipUnless(scenario.SERVER is zoo_servers.Troupe, "ZooKeeper has no such setting")
 
@@ -112,6 +113,22 @@ class Plain(scenario.Scenario):
             if xid == reads[60]:
                 self.pace.lift()
         self.body(client, delete)
+
+    def assert_served_after_sending(self, requests):
+        """A client with one thread, such as kazoo, cannot read while its write is blocked."""
+        self.pace.lift()
+        client = self.reader()
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, WINDOW_BYTES)
+        for xid in [xid for request in requests for xid in client.send_batch([request])]:
+            self.body(client, xid)
+
+    def test_a_client_sends_large_writes_and_reads_before_it_takes_any_reply(self):
+        path = self.writer.create("/value")
+        write = (raw.SET_DATA, raw.string(path) + raw.string(bytes(500_000)) + struct.pack(">i", -1))
+        self.assert_served_after_sending([write, (raw.GET_DATA, raw.path_and_watch(path))] * 28)
+
+    def test_a_client_sends_many_creates_before_it_takes_any_reply(self):
+        self.assert_served_after_sending([(raw.CREATE, raw.create_body(f"/{i:-<10000}")) for i in range(1500)])
 
 
 @only_troupe

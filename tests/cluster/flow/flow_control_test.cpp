@@ -88,6 +88,30 @@ TEST_CASE_FIXTURE(port, "a client that does not read is closed only while the po
   CHECK(closed == ids{1});
 }
 
+TEST_CASE_FIXTURE(port,
+                  "a client that takes no output is read on while half of the pool is free, and its replies count") {
+  control.on_pool({.capacity = 16 * mib}, mib, 100 * mib);
+  const auto answer = [&](std::size_t bytes) {
+    at(1).out.tail().append(bytes, 'x');
+    flow_control::on_reply(at(1), bytes, nullptr, 0);
+    control.on_flushed(at(1), 0);
+  };
+  answer(3 * mib);
+  REQUIRE(control.must_pause(at(1)));
+  control.pause(at(1), 0);
+  reading = {1};
+  control.on_tick(100);
+  CHECK(at(1).paused);
+  reading = {};
+  control.on_tick(200);
+  CHECK_FALSE(at(1).paused);
+  answer(6 * mib);
+  CHECK_FALSE(control.must_pause(at(1)));
+  answer(mib);
+  CHECK(control.event_bytes() == 8 * mib);
+  CHECK(control.must_pause(at(1)));
+}
+
 TEST_CASE("own and shared output leaves in order, in pieces of any size") {
   for (std::size_t step = 1; step < 12; ++step) {
     output_queue out;
