@@ -6,7 +6,7 @@ import time
 import harness
 from kazoo.security import make_acl
 from raw_client import CREATED, DELETED, PING, PING_XID, SET_WATCHES_XID, SYNC, RawClient, string, strings
-from slow_proxy import SlowProxy
+from slow_proxy import SlowProxy, put_proxy_between
 
 SET_WATCHES2, ADD_WATCH = 105, 106
 RECURSIVE = 1
@@ -28,7 +28,7 @@ class LaggingFollower(harness.EnsembleTest):
                 "init-timeout": "60s"}
 
     def put_node_1_behind_slow_link(self):
-        """The other nodes dial node 1, whose id is the lowest."""
+        """The other nodes dial node 1 through the link. Its own calls would bypass the link, so they are cut."""
         ensemble = self.ensemble
         hidden_port = harness.free_ports(1, distances=(0,))
         ensemble.kill(1)
@@ -36,6 +36,8 @@ class LaggingFollower(harness.EnsembleTest):
         link = SlowProxy(("127.0.0.1", hidden_port), port=ensemble.base_port + 500)
         self.addCleanup(link.close)
         ensemble.configure(1, {"peer-address": '"127.0.0.1:%d"' % hidden_port})
+        for node in (2, 3):
+            put_proxy_between(self, 1, node).alter = lambda piece: b""
         ensemble.restart(1)
         return link
 
