@@ -23,6 +23,7 @@ from zoo_servers import JAVA
 JARS = ["/usr/share/java/%s.jar" % name
         for name in ("curator-recipes", "curator-framework", "curator-client", "zookeeper", "guava", "slf4j-nop")]
 PAUSE_S = 0.04
+SESSION_TIMEOUT_S = 120
 installed = bool(shutil.which("javac")) and all(map(os.path.exists, JARS))
 
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)  # It logs every lost connection.
@@ -38,9 +39,14 @@ def compiled_curator_clients():
 
 
 def connect(address):
+    """A ZooKeeper server that loses its leader can leave a handshake unanswered. kazoo tries the next server only after that
+    server's share of the session timeout, so the wait here must be longer."""
     again = {"max_tries": -1, "delay": 0.05, "max_delay": 0.2}
-    client = KazooClient(address, timeout=120, connection_retry=KazooRetry(**again), command_retry=KazooRetry(**again))
-    client.start(timeout=harness.PATIENCE_S)
+    client = KazooClient(address, timeout=SESSION_TIMEOUT_S, connection_retry=KazooRetry(**again), command_retry=KazooRetry(**again))
+    # start() would also fail if the server were killed right after its answer.
+    if not client.start_async().wait(SESSION_TIMEOUT_S + harness.PATIENCE_S):
+        harness.close_client(client)
+        raise AssertionError("no server of %s has opened a session" % address)
     return client
 
 
