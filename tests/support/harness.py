@@ -24,13 +24,13 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/support"))  # other folders import this file by a symbolic link
 
 import ports  # noqa: E402
-import skips  # noqa: E402
 from metrics import Metrics, Values, parse_metrics  # noqa: E402
 from processes import PATIENCE_S, alive, end_processes_of, kill_and_wait, processes_of, start_guard, wait_until  # noqa: E402
+from reporting import ReportingResult  # noqa: E402
 from server_log import ServerLog  # noqa: E402
 from waiting import wait_for_value  # noqa: E402
 
-unittest.TextTestRunner.resultclass = skips.ReportingResult
+unittest.TextTestRunner.resultclass = ReportingResult
 
 free_ports = ports.claim
 is_free = ports.is_free
@@ -329,12 +329,9 @@ class EnsembleTest(unittest.TestCase):
         cls.ensemble.close(cls.failed)
 
     def run(self, result=None):
-        failures = len(result.failures)
-        errors = len(result.errors)
+        before = len(result.failures + result.errors)
         super().run(result)
-        # unittest tells the reason last, behind the nodes' logs, where an excerpt of the output does not reach.
-        for test, reason in result.failures[failures:] + result.errors[errors:]:
-            print("\n---- %s\n%s" % (test, reason), flush=True)
+        if len(result.failures + result.errors) > before:
             type(self).failed = True
 
     def client(self, node=None, timeout=10.0, **options):

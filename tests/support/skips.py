@@ -6,7 +6,6 @@ import collections
 import pathlib
 import re
 import sys
-import unittest
 
 # Limits of the machine, which no package removes. Any other reason means that something was not installed.
 EXPECTED = {
@@ -21,14 +20,6 @@ EXPECTED = {
     "this kernel has no nftables",
     "this machine has no IPv6",
 }
-
-
-class ReportingResult(unittest.TextTestResult):
-    """Prints the reason of each skip, at any verbosity."""
-
-    def addSkip(self, test: unittest.TestCase, reason: str) -> None:
-        super().addSkip(test, reason)
-        print("\nSKIPPED: " + reason, file=sys.stderr, flush=True)
 
 
 def skips_in(log: str) -> collections.Counter[tuple[str, str]]:
