@@ -58,7 +58,7 @@ void require_no_backups_expected(environment& env, const std::filesystem::path& 
 }
 
 /// A node that finds corruption moves its files to DIR/damaged, which may then have the only copy of acknowledged writes.
-/// A node that has given way to another ensemble does the same, so files with another ensemble id are left out.
+/// A node that has given way to another ensemble does the same, so files of another ensemble or fork are left out.
 std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
                                                           const std::vector<std::filesystem::path>& named,
                                                           const progress& told) {
@@ -78,9 +78,10 @@ std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
   const auto& found = all->list();
   const auto added = found.begin() + static_cast<std::ptrdiff_t>(named.size());
   const auto identified = std::find_if(found.begin(), added, [](const auto& one) { return one.ensemble_id != 0; });
-  for (auto one = added; one != found.end() && identified != added; ++one) {
+  for (auto one = added; one != found.end(); ++one) {
     const bool is_fork = std::any_of(found.begin(), added, [&](const auto& other) { return have_forked(*one, other); });
-    if (!is_fork && (one->ensemble_id == 0 || one->ensemble_id == identified->ensemble_id)) continue;
+    const bool is_foreign = identified != added && one->ensemble_id != 0 && one->ensemble_id != identified->ensemble_id;
+    if (!is_fork && !is_foreign) continue;
     env.warn(one->directory.string() + " is not used, because it belongs to another ensemble or fork");
     std::erase(directories, one->directory);
   }

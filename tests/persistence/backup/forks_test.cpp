@@ -166,6 +166,22 @@ TEST_CASE_FIXTURE(original_and_copy,
   CHECK(restores(*this, "original"));
 }
 
+TEST_CASE_FIXTURE(original_and_copy, "a recovery leaves out a fork in the folder `damaged`") {
+  lead_epoch(*this, 3, 30, 2);
+  lead_epoch(copy, 3, 31, 3);
+  node.state->write(node.database->take_delta());
+  copy.node.state->write(copy.node.database->take_delta());
+  const persistence::scratch stopped;
+  std::filesystem::copy(data.path, stopped.path, std::filesystem::copy_options::recursive);
+  std::filesystem::copy(copy.data.path, stopped.path / "damaged", std::filesystem::copy_options::recursive);
+  SUBCASE("of an intact data directory") {}
+  SUBCASE("of a data directory whose ensemble id is unknown") { std::filesystem::remove_all(stopped.path / "log"); }
+  recovery operation(env, {.data = {stopped.path}, .choice = recovery_choice::data});
+  operation.survey();
+  CHECK(operation.data().sum == node.database->sum());
+  CHECK(persistence::has(env.warnings, "damaged is not used"));
+}
+
 TEST_CASE_FIXTURE(original_and_copy, "a moved ensemble continues the timeline when the lease has expired") {
   lead_epoch(copy, 3, 31, 1);
   archive(copy);
