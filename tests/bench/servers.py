@@ -7,7 +7,6 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -39,10 +38,7 @@ class Servers:
         return pages * os.sysconf("SC_PAGESIZE") / 1e6
 
     def kill_all(self):
-        pids = self.pids()
-        for pid in pids:
-            os.kill(pid, signal.SIGKILL)
-        harness.wait_until(lambda: not any(map(harness.alive, pids)), "%s is dead" % self.name)
+        harness.kill_and_wait(*self.pids())
 
     def drop_cached_files(self):
         """As after a start of the machine, but for the programs."""

@@ -53,11 +53,13 @@ def alive(pid):
         return False
 
 
-def kill_and_wait(pid):
+def kill_and_wait(*pids):
     """A killed process looks dead once its first thread is, but a thread that is in a sync keeps its locks and ports."""
-    assert pid > 0, "the process does not run"
-    os.kill(pid, signal.SIGKILL)
-    wait_until(lambda: not alive(pid) and len(glob.glob("/proc/%d/task/*" % pid)) <= 1, "all threads of %d have ended" % pid)
+    for pid in pids:
+        assert pid > 0, "the process does not run"
+        os.kill(pid, signal.SIGKILL)
+    for pid in pids:
+        wait_until(lambda: not alive(pid) and len(glob.glob("/proc/%d/task/*" % pid)) <= 1, "all threads of %d have ended" % pid)
 
 
 def end_processes_of(directory):
