@@ -31,6 +31,8 @@ std::string syntax_error(const caf::error& e, const std::string& name, const std
     const auto& at = e.context().get_as<caf::settings>(0);
     line = caf::get_or(at, "line", line);
     column = caf::get_or(at, "column", column);
+    // CAF does not count an empty first line, which is also what remains of a comment.
+    if (text.starts_with('\n')) ++line;
   }
   const auto code = static_cast<caf::pec>(e.code());
   const bool ended = code == caf::pec::unexpected_newline && column <= 1 && line > 1;  // the line before this place

@@ -209,6 +209,12 @@ TEST_CASE("a syntax error is told with its line") {
   }
 }
 
+TEST_CASE("the line of a syntax error is right in a file that begins with a comment or an empty line") {
+  for (const std::string first : {"; comment\n", "# comment\r\n", "\n"})
+    for (const auto* rest : {"[troupe]\ntick = = 1\n", "[troupe]\ntick = 1w\n"})
+      CHECK(contains(parse(first + rest).errors.at(0), "node.conf:3: syntax error"));
+}
+
 TEST_CASE("a comment begins with ; or #, on a line of its own or behind a value, but not within quotes") {
   const auto [c, errors] = parse(
       "# hello \"there\n[troupe] # the group\ndata-dir = \"d#1;2\" # it's here\n"
