@@ -78,6 +78,13 @@ std::string missing_text(const ensemble_view& view, const electorate& voters) {
   return joined(parts, "; ");
 }
 
+/// A process that hangs, or that has other TLS settings or another secret, still accepts connections.
+bool may_listen(const ensemble_view& view, node_id id) {
+  const auto* node = view.find(id);
+  if (node == nullptr) return true;
+  return node->process != process_state::stopped && !node->connection_problem.ends_with("Connection refused");
+}
+
 remedy restart_hanging_node(const ensemble_view& view, node_id id) {
   return {"If the process of " + node_text(id) +
               " hangs, restart it. Its server log shows whether it is only loading its data.",
@@ -323,7 +330,8 @@ finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
   if (view.report_of(id) != nullptr) return found;
-  if (process_of(view, id) == process_state::unknown) found.remedies.push_back(restart_hanging_node(view, id));
+  if (process_of(view, id) == process_state::unknown && may_listen(view, id))
+    found.remedies.push_back(restart_hanging_node(view, id));
   if (!view.is_serving() && view.is_mirroring()) {  // Mirrors refuse membership changes.
     found.remedies.push_back({"If its machine is gone for good, start a replacement with an empty data directory."});
     return found;
@@ -464,9 +472,12 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
     auto text = "Start " + nodes_text(nodes) + ".";
     if (!std::ranges::all_of(nodes, [&](node_id id) { return process_of(view, id) == process_state::stopped; })) {
       text += nodes.size() == 1 ? " If it runs" : " If they run";
-      text +=
-          " already, check the server log and the network, and that all nodes have the same peer TLS settings, secret "
-          "and ensemble id. Restart a process that does not answer.";
+      text += " already, check the server log and the network";
+      if (std::ranges::any_of(nodes, [&](node_id id) { return may_listen(view, id); }))
+        text +=
+            ", and that all nodes have the same peer TLS settings, secret and ensemble id. Restart a process that does "
+            "not answer";
+      text += '.';
     }
     to.push_back({std::move(text), command, {action::start_nodes, nodes}});
   }

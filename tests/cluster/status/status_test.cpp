@@ -313,6 +313,21 @@ TEST_CASE("a node that is known not to run only needs to be started") {
   for (const auto& advice : remedies) CHECK(advice.text.find("hangs") == std::string::npos);
 }
 
+TEST_CASE("a node that refuses connections gets no advice about TLS or a hanging process") {
+  scene s;
+  s.stop(2);
+  const auto advises = [&](const char* word) {
+    const auto remedies = s.first().remedies;
+    return std::ranges::any_of(remedies,
+                               [&](const auto& advice) { return advice.text.find(word) != std::string::npos; });
+  };
+  CHECK_FALSE(advises("TLS"));
+  CHECK_FALSE(advises("hangs"));
+  s.view.find(2)->connection_problem = "Connection reset by peer";
+  CHECK(advises("TLS"));
+  CHECK(advises("hangs"));
+}
+
 TEST_CASE("a process that does not answer is restarted, because starting it does nothing") {
   scene s;
   s.stop(2);
