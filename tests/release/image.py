@@ -41,8 +41,12 @@ class Image(unittest.TestCase):
     def start(self, volume, *options, data=None, arguments=(), **variables):
         """Returns the beginning of a command in the same container."""
         data = data or self.new_volume(volume)
+        container = self.image.create()
+        if volume in self.image.config["Volumes"]:
+            # buildah would choose at random between our volume and an anonymous one.
+            run(*self.image.buildah, "config", f"--volume={volume}-", container)
         inside = [*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:{volume}", *options,
-                  *(f"--env={name}={value}" for name, value in variables.items()), self.image.create(), "--"]
+                  *(f"--env={name}={value}" for name, value in variables.items()), container, "--"]
         self.container = subprocess.Popen([*inside, *self.image.config["Entrypoint"], *arguments], stdin=subprocess.DEVNULL)
         self.addCleanup(self.container.wait)
         self.addCleanup(self.container.terminate)
