@@ -68,23 +68,31 @@ std::map<std::string, tools::run_command> add_subcommands(CLI::App& app) {
   return by_name;
 }
 
-/// Throws usage_error at an unknown subcommand, of which CLI11 would only say that a subcommand is required.
-void check_subcommand_names(const CLI::App& program, const std::vector<std::string>& words) {
+/// Returns the words for CLI11, with `help` in the place of a subcommand turned into `--help`. Throws usage_error at a
+/// missing or unknown subcommand, for which CLI11 would not list the choices.
+std::vector<std::string> resolve_subcommands(const CLI::App& program, std::vector<std::string> words) {
   const auto* command = &program;
   auto typed = program.get_name();
-  for (const auto& word : words) {
-    if (command->get_require_subcommand_min() == 0 || word.starts_with('-')) return;
-    const auto choices = command->get_subcommands([](const CLI::App*) { return true; });
-    const auto chosen = std::ranges::find_if(choices, [&](const CLI::App* one) { return one->check_name(word); });
-    if (chosen == choices.end()) {
-      std::vector<std::string> names(choices.size());
-      std::ranges::transform(choices, names.begin(), &CLI::App::get_name);
-      throw tools::usage_error("unknown subcommand '" + word + "': use one of " + troupe::joined(names, ", ") + " (`" +
-                               typed + " --help`)" + troupe::did_you_mean(word, {names.begin(), names.end()}));
+  for (std::ptrdiff_t depth = 0; command->get_require_subcommand_min() > 0; ++depth) {
+    std::vector<std::string> names;
+    for (const auto* shown : command->get_subcommands([](const CLI::App* one) { return !one->get_group().empty(); }))
+      names.push_back(shown->get_name());
+    const auto advice = "use one of " + troupe::joined(names, ", ") + " (`" + typed + " --help`)";
+    const auto word = words.begin() + depth;
+    if (word == words.end()) throw tools::usage_error("a subcommand is required: " + advice);
+    if (*word == "help") {
+      *word = "--help";
+      std::rotate(word, word + 1, words.end());
     }
-    command = *chosen;
-    typed += " " + word;
+    if (word->starts_with('-')) break;
+    const auto chosen = command->get_subcommands([&](const CLI::App* one) { return one->check_name(*word); });
+    if (chosen.empty())
+      throw tools::usage_error("unknown subcommand '" + *word + "': " + advice +
+                               troupe::did_you_mean(*word, {names.begin(), names.end()}));
+    command = chosen.front();
+    typed += " " + *word;
   }
+  return words;
 }
 
 int parse_and_run(int argc, char** argv) {
@@ -102,12 +110,7 @@ int parse_and_run(int argc, char** argv) {
   const auto value = first.substr(first.find('=') + 1);
   if (first.starts_with("--write-manual=")) return tools::write_manual(app, value);
   if (first.starts_with("--update-reference=")) return tools::update_reference(app, value);
-  std::vector<std::string> words(argv + 1, argv + argc);
-  if (first == "help") {
-    words.erase(words.begin());
-    words.emplace_back("--help");
-  }
-  check_subcommand_names(app, words);
+  auto words = resolve_subcommands(app, {argv + 1, argv + argc});
   std::ranges::reverse(words);  // CLI11 takes the words from the end.
   try {
     app.parse(words);

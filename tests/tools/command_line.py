@@ -38,6 +38,10 @@ class CommandLine(harness.CommandTest):
     def test_no_subcommand_is_a_usage_error(self):
         self.assert_refused(harness.run(), "subcommand is required")
 
+    def test_a_missing_subcommand_gets_the_choices_that_the_help_lists(self):
+        self.assert_refused(harness.run("member"), "subcommand is required", "list, add, remove")
+        self.assert_refused(harness.run("backup"), "prune, init (`troupe backup --help`)")
+
     def test_an_unknown_subcommand_is_named(self):
         self.assert_refused(harness.run("upp"), "'upp'", "cli, status, why, top")
 
@@ -48,6 +52,7 @@ class CommandLine(harness.CommandTest):
     def test_help_is_also_a_subcommand(self):
         for command in ([], ["restore"], ["member", "add"], ["cli"]):
             self.assertEqual(harness.run("help", *command), (0, harness.run(*command, "--help")[1], ""))
+        self.assertEqual(harness.run("member", "help", "add"), harness.run("member", "add", "--help"))
         self.assert_refused(harness.run("help", "restor"), "did you mean 'restore'?")
 
     def test_an_unknown_option_is_named(self):
