@@ -83,6 +83,10 @@ if(TARGET troupe)
     set_tests_properties(ensemble/${program} PROPERTIES LABELS ensemble TIMEOUT 180
       ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")
   endforeach()
+  if(TROUPE_SANITIZE)
+    # Beside another test, a node can stand still for so long that it may close its connections (docs/guarantees.md).
+    set_tests_properties(ensemble/actor_failover PROPERTIES RUN_SERIAL TRUE)
+  endif()
   troupe_doctest(ensemble_actor_tls test_headers_caf SOURCES actor_tls.cpp LINK troupe_recipes)
   add_dependencies(ensemble_tests ensemble_actor_tls)
   troupe_python_test(ensemble tls_ports.py $<TARGET_FILE:ensemble_actor_tls>)
