@@ -67,9 +67,7 @@ class Scene(contextlib.ExitStack):
         self.create(self.connect(), ["/bystander"], data=b"abc")
 
     def restart(self, node, environment=None):
-        pid = self.ensemble.pid(node)
-        os.kill(pid, 9)
-        harness.wait_until(lambda: not harness.alive(pid), "node %d is dead" % node)
+        harness.kill_and_wait(self.ensemble.pid(node))
         before = dict(os.environ)
         os.environ.update(environment or {})
         try:
