@@ -12,7 +12,7 @@ RATES = (400, 10_000)
 
 
 def start_backups(ensemble, store):
-    """One base backup after the other. Back with the process that takes them."""
+    """Schedules one base backup after the other, and returns the id of the process that takes them."""
     store.mkdir()
     ensemble.tool("backup", "now", "--to=%s" % store, "--data=" + ensemble.path(1, "data"))
     ensemble.tool("backup", "verify", "--to=%s" % store)  # so that no trial is due
@@ -20,11 +20,8 @@ def start_backups(ensemble, store):
     for node in ensemble.nodes:
         ensemble.configure(node, {"backup": '{to = "%s", every = 1s, keep = 100}' % store})
     ensemble.up()
-
-    def unfinished():
-        return next(pathlib.Path(ensemble.directory).glob("node-*/data/spool/new-*.unfinished"), None)
-
-    return int(servers.harness.wait_until(unfinished, "a base backup is under way").name.split("-")[1])
+    [worker] = servers.harness.wait_until(lambda: servers.harness.processes_of(ensemble.directory, "serve"), "the backup process runs")
+    return worker
 
 
 def backup(machine, how):
