@@ -21,6 +21,9 @@ constexpr std::uint64_t max_round = std::uint64_t{1} << 62;
 /// Times finalize_ms. Connections are closed whenever a role ends, so the first moments of an election look like a partition.
 constexpr std::int64_t withdrawal_delay = 4;
 
+/// How long the target of a leadership transfer is the only candidate. The former leader may need a second to reconnect.
+constexpr std::int64_t transfer_timeout_ms = 2'000;
+
 /// The better vote is for the newer history: by its epoch, then by its length. The id only breaks ties.
 auto order(const notification& vote) { return std::tuple(vote.epoch, vote.zxid, vote.leader); }
 
@@ -45,6 +48,15 @@ struct election::impl {
   election_peers peers;
   std::optional<std::int64_t> leaderless_since_ms;  ///< across all attempts since this node last served
   bool withdrawn = false;
+
+  /// A leadership transfer to another node. This node withdraws meanwhile, because a higher id would beat the target.
+  struct pending_transfer {
+    node_id target = 0;
+    std::int64_t until_ms = 0;
+    bool from_self = false;
+  };
+  std::optional<pending_transfer> transfer;
+  node_id last_elected = 0;
 
   invariants facts;
 
@@ -79,10 +91,17 @@ struct election::impl {
            std::pair(candidacy.epoch, candidacy.zxid) > std::pair(said.epoch, said.zxid);
   }
 
+  /// The former leader closes its connections itself, so only the other nodes can tell that the target has failed.
+  bool yields_to_target(std::int64_t now_ms) const {
+    return transfer && now_ms < transfer->until_ms && (transfer->from_self || links.test(transfer->target));
+  }
+
   /// Only a new round takes back the votes that others have cast.
   void review_candidacy(std::int64_t now_ms, election_effects& fx) {
     const bool is_due = leaderless_since_ms && now_ms - *leaderless_since_ms >= withdrawal_delay * settings.finalize_ms;
-    const bool withdraws = is_due && votes() && must_withdraw(candidacy, settings.copied, peers, settings.ensemble);
+    const bool cannot_win = is_due && votes() && must_withdraw(candidacy, settings.copied, peers, settings.ensemble);
+    if (!yields_to_target(now_ms)) transfer.reset();
+    const bool withdraws = cannot_win || transfer.has_value();
     if (std::exchange(withdrawn, withdraws) == withdraws) return;
     new_round(round + 1);
     tell_all(fx);
@@ -102,20 +121,14 @@ struct election::impl {
     waiting_since_ms.reset();
   }
 
-  /// A vote that the sender shares stays. Otherwise a higher id would beat the target of a leadership transfer.
-  void join_round(const notification& said) {
-    const bool is_shared = order(said) == order(vote) && eligible(said.leader) && !would_disrupt(said);
-    new_round(said.round);
-    if (is_shared) vote_for(said);
-  }
-
   void look(zxid_t last, epoch_t epoch, std::int64_t now_ms, election_effects& fx,
             const std::optional<successor>& heir) {
     candidacy = notification{{}, self(), last, epoch};
     if (!leaderless_since_ms) leaderless_since_ms = now_ms;
+    if (heir && heir->node != self() && heir->last >= last)
+      transfer = pending_transfer{heir->node, now_ms + transfer_timeout_ms, last_elected == self()};
+    if (yields_to_target(now_ms)) withdrawn = true;
     new_round(round + 1);
-    // It has the whole history, so it is as good as anybody; only its id may be smaller than that of others.
-    if (heir && heir->last >= last && eligible(heir->node)) vote_for({{}, heir->node, heir->last, epoch});
     resend_ms = settings.resend_min_ms;
     resend_at_ms = now_ms + resend_ms;
     tell_all(fx);
@@ -152,12 +165,12 @@ struct election::impl {
       heard[from].reset();  // it looks, whatever it said before
       return tell(from, fx);
     }
-    if (withdrawn && said.leader == self()) {  // The last leader has named this node as its successor.
+    if (withdrawn && said.leader == self()) {  // Earlier releases vote for the target of a transfer unasked.
       new_round(said.round + 1);
       return tell_all(fx);
     }
     bool changed = said.round > round;
-    if (changed) join_round(said);
+    if (changed) new_round(said.round);
     // It may have begun to look after we told it what we want: it has no other way to know before we repeat it.
     const bool is_news = !heard[from] || settled(heard[from]->state);
     heard[from] = said;
@@ -238,6 +251,7 @@ struct election::impl {
     else
       vote.state = votes() ? state_t::following : state_t::observing;
     waiting_since_ms.reset();
+    last_elected = chosen.leader;
     fx.decided = chosen.leader;
     tell_all(fx);
   }
@@ -308,6 +322,7 @@ void election::on_established(epoch_t epoch, std::int64_t, election_effects& fx)
   if (impl_->looking() || !impl_->vote.leader) return;  // that role ended in the meantime
   impl_->leaderless_since_ms.reset();
   impl_->withdrawn = false;
+  impl_->transfer.reset();
   impl_->settings.copied = false;
   impl_->vote.epoch = epoch;
   impl_->tell_all(fx);

@@ -4,7 +4,8 @@
 ///
 /// Votes are ordered by (epoch, zxid, id). A candidate with a quorum is taken after `finalize_ms` in which no better
 /// one came, or at once when every voter that can be reached has voted for it. Weight-0 voters and observers never win.
-/// A candidate that a partial partition keeps from winning withdraws (candidacy.hpp).
+/// A candidate that a partial partition keeps from winning withdraws (candidacy.hpp). During a leadership transfer,
+/// all candidates but the target withdraw.
 /// Pure: events in, effects out; `now_ms` is monotonic.
 
 #include <cstdint>

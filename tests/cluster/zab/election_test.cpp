@@ -280,3 +280,41 @@ TEST_CASE("the target of a leadership transfer wins although it is in a later ro
   v.hear(1, {state_t::looking, 1, 5, 1, v.e.round() + 2});
   CHECK(v.fx.decided == 1);
 }
+
+TEST_CASE("the former leader yields to the target of a transfer while it reconnects") {
+  voter v(3, three);
+  v.link(1);
+  v.hear(1, {state_t::looking, 3, 5, 1, 1});
+  REQUIRE(v.fx.decided == 3);
+  v.e.rest(v.fx);
+  v.e.look(5, 1, 0, v.fx, successor{1, 5});
+  v.link(1, false);
+  v.tick(1000);
+  SUBCASE("the target returns") {
+    v.link(1);
+    v.hear(1, {state_t::looking, 1, 5, 1, v.e.round()});
+    CHECK(v.fx.decided == 1);
+  }
+  SUBCASE("the target has failed, and the other voter has the whole history") {
+    v.link(2);
+    v.hear(2, {state_t::looking, 2, 5, 1, v.e.round()});
+    CHECK(v.fx.decided == 2);
+  }
+  SUBCASE("the target has failed, and the other voter lags") {
+    v.link(2);
+    v.hear(2, {state_t::looking, 2, 4, 1, v.e.round()});
+    CHECK(v.said().leader == 0);
+    v.tick(2000);
+    CHECK(v.said().leader == 3);
+  }
+}
+
+TEST_CASE("a follower is a candidate again as soon as it loses the target of a transfer") {
+  voter v(2, three);
+  v.link(1);
+  v.link(3);
+  v.e.look(5, 1, 0, v.fx, successor{1, 5});
+  CHECK(v.said().leader == 0);
+  v.link(1, false);
+  CHECK(v.said().leader == 2);
+}

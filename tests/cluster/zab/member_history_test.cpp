@@ -129,11 +129,17 @@ TEST_CASE("the lead goes to the node that is named, although another one has the
   e.until("there is a leader", [&] { return e.leader() != 0; });
   e.submit(e.leader(), 5);
   e.settle();
-  for (node_id to : {1, 2, 1, 3}) {
+  std::vector<node_id> targets;
+  SUBCASE("all voters run") { targets = {1, 2, 1, 3}; }
+  SUBCASE("the quorum needs the former leader") {
+    e.crash(2);
+    targets = {1, 3, 1};
+  }
+  for (const auto to : targets) {
     // Its last word may be lost with the link: then somebody else is elected, and is asked again.
     e.until("it leads", [&] {
       for (auto& [id, n] : e.nodes())
-        if (n.role == commit::role::looking) return false;
+        if (n.up && n.role == commit::role::looking) return false;
       if (e.leader() != to) e.hand_over(e.leader(), to);
       return e.leader() == to;
     });
