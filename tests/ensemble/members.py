@@ -134,6 +134,17 @@ class Members(unittest.TestCase):
         work.check_writers()
         self.failed = False
 
+    def test_a_transfer_waits_for_the_voters_and_names_those_that_are_missing(self):
+        e = self.ensemble
+        for node in (1, 2, 3):
+            self.assertEqual(e.tool("transfer-leader", "--node=%d" % node, "--dir=" + e.directory), "node %d leads\n" % node)
+            self.assertEqual(e.modes(1, 2, 3), {1: "follower", 2: "follower", 3: "follower", node: "leader"})
+        e.stop(2)
+        code, output, errors = harness.run("transfer-leader", "--node=1", "--dir=" + e.directory)
+        self.assertEqual((code, output), (0, "node 1 leads\n"), errors)
+        self.assertIn("these voters are down or not in sync: node 2.", errors)
+        self.failed = False
+
     def test_what_is_refused(self):
         e = self.ensemble
         harness.wait_until(lambda: all(e.mode(n) for n in (1, 2, 3)), "all serve")

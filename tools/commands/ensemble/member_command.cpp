@@ -333,6 +333,30 @@ int list_members(const member_options& o) {
   return std::cout.flush() ? 0 : 1;
 }
 
+std::vector<node_id> voters_not_following(const status::ensemble_view& view, node_id leader) {
+  std::vector<node_id> missing;
+  for (const auto& node : view.nodes) {
+    if (node.id == leader || !view.members.votes(node.id)) continue;
+    const bool names_former_leader = node.report && node.report->is_complete() && node.report->leader != leader;
+    if (names_former_leader || view.sync_of(node.id) != status::sync_state::in_sync) missing.push_back(node.id);
+  }
+  return missing;
+}
+
+/// A new leader serves as soon as it has a quorum. Stopping a node before the other voters have joined would cause an election.
+void wait_for_followers(const member_options& o, node_id leader) {
+  const auto deadline = steady::now() + std::chrono::seconds(o.settling_s);
+  for (;; std::this_thread::sleep_for(ask_again_after)) {
+    const auto view = view_at(o.where);
+    if (!view || view->self == 0) return;  // The nodes do not report their status to this client.
+    const auto missing = voters_not_following(*view, leader);
+    if (missing.empty()) return;
+    if (steady::now() > deadline)
+      return complain("warning: these voters are down or not in sync: " + status::nodes_text(missing) +
+                      ". Run `troupe status --safe-to-stop=ID` before you stop a node");
+  }
+}
+
 int lead(const member_options& o) {
   client to(o.where.connection());
   auto now = members_of(to);
@@ -345,6 +369,7 @@ int lead(const member_options& o) {
                              " is not in sync; wait until it serves");
   if (done.error != zk::err::ok) throw std::runtime_error("leadership was not transferred: " + why_refused(done.error));
   std::cout << "node " << o.id << " leads" << std::endl;
+  wait_for_followers(o, one.id);
   return std::cout ? 0 : 1;
 }
 
