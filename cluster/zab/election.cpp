@@ -52,8 +52,9 @@ struct election::impl {
   /// A leadership transfer to another node. This node withdraws meanwhile, because a higher id would beat the target.
   struct pending_transfer {
     node_id target = 0;
-    std::int64_t until_ms = 0;
+    std::int64_t since_ms = 0;
     bool from_self = false;
+    bool target_has_voted = false;
   };
   std::optional<pending_transfer> transfer;
   node_id last_elected = 0;
@@ -91,9 +92,12 @@ struct election::impl {
            std::pair(candidacy.epoch, candidacy.zxid) > std::pair(said.epoch, said.zxid);
   }
 
-  /// The former leader closes its connections itself, so only the other nodes can tell that the target has failed.
+  /// The former leader closes its connections itself, so only the other nodes can tell that the target has failed or hangs.
   bool yields_to_target(std::int64_t now_ms) const {
-    return transfer && now_ms < transfer->until_ms && (transfer->from_self || links.test(transfer->target));
+    if (!transfer) return false;
+    const auto waited_ms = now_ms - transfer->since_ms;
+    const bool is_silent = !transfer->target_has_voted && waited_ms >= withdrawal_delay * settings.finalize_ms;
+    return waited_ms < transfer_timeout_ms && (transfer->from_self || (links.test(transfer->target) && !is_silent));
   }
 
   /// Only a new round takes back the votes that others have cast.
@@ -126,7 +130,7 @@ struct election::impl {
     candidacy = notification{{}, self(), last, epoch};
     if (!leaderless_since_ms) leaderless_since_ms = now_ms;
     if (heir && heir->node != self() && heir->last >= last)
-      transfer = pending_transfer{heir->node, now_ms + transfer_timeout_ms, last_elected == self()};
+      transfer = pending_transfer{heir->node, now_ms, last_elected == self()};
     if (yields_to_target(now_ms)) withdrawn = true;
     new_round(round + 1);
     resend_ms = settings.resend_min_ms;
@@ -161,6 +165,7 @@ struct election::impl {
       heard[from] = said;
       return check(now_ms, fx);
     }
+    if (transfer && from == transfer->target && said.leader == from) transfer->target_has_voted = true;
     if (said.round < round) {
       heard[from].reset();  // it looks, whatever it said before
       return tell(from, fx);

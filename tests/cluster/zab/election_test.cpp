@@ -309,12 +309,23 @@ TEST_CASE("the former leader yields to the target of a transfer while it reconne
   }
 }
 
-TEST_CASE("a follower is a candidate again as soon as it loses the target of a transfer") {
-  voter v(2, three);
+TEST_CASE("a follower yields to the target of a transfer only while that node takes part") {
+  voter v(2, {{1}, {2}, {3}, {4}, {5}});
   v.link(1);
   v.link(3);
   v.e.look(5, 1, 0, v.fx, successor{1, 5});
   CHECK(v.said().leader == 0);
-  v.link(1, false);
-  CHECK(v.said().leader == 2);
+  SUBCASE("the target waits for a quorum") {
+    v.hear(1, {state_t::looking, 1, 5, 1, v.e.round()});
+    v.tick(1000);
+    CHECK(v.said().leader == 1);
+  }
+  SUBCASE("the target fails") {
+    v.link(1, false);
+    CHECK(v.said().leader == 2);
+  }
+  SUBCASE("the target hangs") {
+    v.tick(200);
+    CHECK(v.said().leader == 2);
+  }
 }
