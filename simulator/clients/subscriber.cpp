@@ -34,6 +34,7 @@ subscriber::subscriber(world& w, ensemble& nodes, history::history& h, history::
   hooks_.connected = [this](conn_id c) { on_connected(c); };
   hooks_.frame = [this](conn_id c, std::string_view f) { on_frame(c, f); };
   hooks_.ended = [this](conn_id c) { on_ended(c); };
+  hooks_.kept_alive = [this] { machine_.on_bytes(world_.now_ms()); };
 }
 
 // ---- what it does
