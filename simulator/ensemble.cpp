@@ -11,7 +11,9 @@
 #include "cluster/commit/tenants/heavy_hitters.hpp"
 #include "cluster/health/memory_budget.hpp"
 #include "cluster/members/member_lines.hpp"
-#include "persistence/directory/origin.hpp"
+#include "persistence/directory/directory_state.hpp"
+#include "persistence/directory/opening_plan.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/repair/healing.hpp"
 #include "schema/jute.hpp"
 #include "simulator/clients/users.hpp"
@@ -219,7 +221,7 @@ class ensemble::virtual_environment final : public environment {
   zab::history_identity inherited_history() const override { return directory_.inherited_history(); }
   std::uint8_t wanted_voters() const override { return directory_.wanted_voters(); }
   void note_epoch(zab::instance_id instance) const override {
-    const bool copied = persistence::is_copy(small_storage(node_.id).directory, node_.on_disk.medium());
+    const bool copied = *persistence::read_directory(small_storage(node_.id).directory, node_.on_disk.medium()).is_copy;
     watch().watching(node_, [&] { directory_.note_epoch(instance); });
     if (copied) world_.count("older copy up to date");
   }
@@ -416,14 +418,16 @@ void ensemble::start(node_id id) {
   if (n.up || n.refused || n.forsaken || !n.in_service) return;
   choose_release(n);
   const auto file = config_of(id);
-  auto config = with_known_members(file, n.on_disk.medium());
-  const auto settings = shrunk(storage_of(config));
+  auto& files = n.on_disk.medium();
+  start_plan plan;
   persistence::storage opened;
   auto errors = n.on_disk.errors();
   try {
-    accept_data_shared_with_observers(config, n.on_disk.medium());
-    if (corrects_lone_file(n, settings)) return;
-    opened = open_storage(n.on_disk, settings);
+    persistence::adopt_next_data(file.data_dir, files);
+    plan = plan_start(file, persistence::read_directory(file.data_dir, files));
+    opened = open_storage(n.on_disk, shrunk(plan.storage));
+  } catch (const persistence::lone_voter_refusal& e) {
+    return correct_lone_file(n, e.what());
   } catch (const crashed&) {
     world_.trace([&] { return "node " + std::to_string(id) + " is down again before it has started"; });
     world_.count("crash in recovery");
@@ -453,27 +457,22 @@ void ensemble::start(node_id id) {
   world_.note(code_start, id, n.boot);
   world_.count("node start");
   world_.trace([&] { return "node " + std::to_string(id) + " starts"; });
-  auto links = links_of(file, config, opened, n.on_disk.medium());
+  auto& config = plan.config;
+  auto links = links_of(file, config, opened, files);
   if (links.fresh) config.fenced_by = 0;
   links.timeout_ms = world_.set.link_timeout_ms;
   n.port.emplace(std::move(links), file, n.host, world_.now_ms());
-  n.decides_alone = settings.decides_alone;
+  n.decides_alone = plan.storage.decides_alone;
   make_actors(n, config, std::move(opened));
   network_->node_started(id);
 }
 
 /// A former voter refuses a file that lets it decide alone. Its operator corrects the file for the next start.
-bool ensemble::corrects_lone_file(node& n, const persistence::storage_settings& settings) {
-  try {
-    persistence::refuse_lone_voter(settings.directory, settings.decides_alone, n.on_disk.medium());
-    return false;
-  } catch (const persistence::storage_error& e) {
-    world_.trace([&] { return "node " + std::to_string(n.id) + " refuses to start: " + e.what(); });
-  }
+void ensemble::correct_lone_file(node& n, const std::string& why) {
+  world_.trace([&] { return "node " + std::to_string(n.id) + " refuses to start: " + why; });
   world_.count("refused to start alone");
   n.file.members = membership_.members;
   if (!membership_.find(n.id)) n.file.members.push_back(member_of(n.id));
-  return true;
 }
 
 /// Its disk failed while it recovered: whoever looks after it starts it again, the data are as good as they were.

@@ -131,7 +131,7 @@ class ensemble {
   void pass_on_news(node&);
   void check_apart(const node& from, const node& to, const zab::message&);
   bool shake_hands(node&, node&);
-  bool corrects_lone_file(node&, const persistence::storage_settings&);
+  void correct_lone_file(node&, const std::string& why);
   void make_actors(node&, const node_config&, persistence::storage);
   void take_down(node&);
   void subscribe_tick(node_id, std::size_t part, std::int64_t period_ms, std::uint64_t boot);

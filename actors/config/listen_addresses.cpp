@@ -5,7 +5,7 @@
 
 #include "actors/io/socket.hpp"
 #include "cluster/members/addresses.hpp"
-#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe {
@@ -28,9 +28,10 @@ struct stored_addresses {
 stored_addresses read_stored_addresses(const node_config& file) {
   stored_addresses result{file.peer_address, at_start(std::nullopt, file.clients())};
   try {
-    if (const auto known = persistence::read_usable_members(file.data_dir, file.membership()))
+    const auto files = persistence::read_directory(file.data_dir);
+    if (const auto known = files.usable_members(file.membership()))
       if (const auto wanted = wanted_peer_address(file, *known)) result.peers = wanted;
-    result.clients = at_start(persistence::read_client_address(file.data_dir), file.clients());
+    result.clients = at_start(*files.client_address, file.clients());
   } catch (const persistence::storage_error&) {
     return result;  // the preflight check or the node itself names the cause
   }

@@ -15,6 +15,7 @@
 #include "actors/io/socket.hpp"
 #include "actors/kerberos/acceptor.hpp"
 #include "base/socket_address.hpp"
+#include "persistence/directory/directory_state.hpp"
 
 namespace troupe {
 namespace {
@@ -88,7 +89,7 @@ bool is_of_zookeeper(const std::filesystem::path& file) {
 /// Beside data of ZooKeeper a node would begin with an empty tree: whoever gives it that directory expects what is in there.
 void check_for_zookeeper(const std::filesystem::path& directory, std::vector<std::string>& errors) {
   std::error_code failed;
-  if (std::filesystem::exists(directory / "identity", failed)) return;  // ours
+  if (persistence::read_directory(directory).has_identity) return;  // ours
   for (const auto& entry : std::filesystem::directory_iterator(directory, failed)) {
     if (!is_of_zookeeper(entry.path())) continue;
     const auto data = entry.path().filename() == "version-2" ? directory : directory.parent_path();

@@ -7,7 +7,7 @@
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "cluster/members/server_line.hpp"
-#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/directory_state.hpp"
 
 namespace troupe::zoo {
 namespace {
@@ -165,7 +165,7 @@ std::optional<std::int64_t> read_myid(translation& to, const std::filesystem::pa
 /// With such data, the address in a single server line tells a clone from the last member of an ensemble that shrinks.
 bool has_data_of_several_members(const std::filesystem::path& data) {
   try {
-    const auto known = persistence::read_known_members(data / "troupe");
+    const auto known = *persistence::read_directory(data / "troupe").members;
     return known && known->members.size() > 1;
   } catch (const std::exception&) {
     return false;  // The node reports that when it opens its data.

@@ -16,7 +16,7 @@
 #include "actors/zkclient/client.hpp"
 #include "cluster/tree/tree_sum.hpp"
 #include "cluster/tree/znode.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 
 namespace troupe::actors {
 
@@ -56,7 +56,7 @@ bool is_restored_after_cut_over(const node_config& config, const tree::database&
   db.for_each_child(*db.find("/"), [&](std::string_view name) {
     has_local_serial = has_local_serial || db.find("/" + std::string(name))->serial >= tree::first_local_serial;
   });
-  return has_local_serial && !persistence::read_mark(config.data_dir, persistence::system_medium()).empty();
+  return has_local_serial && !persistence::read_directory(config.data_dir).mark->empty();
 }
 
 class mirror_actor final : public mirror_base, public zookeeper_socket::owner {

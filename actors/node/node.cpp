@@ -367,11 +367,11 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   auto past = settle_orders(given);
   if (!past) return 0;
   if (given.mirrors()) recopy_if_requested(given);
-  auto config = with_known_members(with_start_addresses(given));
+  auto plan = plan_start(with_start_addresses(given), persistence::read_directory(given.data_dir));
+  auto& config = plan.config;
   const auto types = open_node_types(config);
   signals on_signal;
-  accept_data_shared_with_observers(config);
-  auto data = open_node_data(given, config);   // It holds the lock of the data directory until all actors have ended.
+  auto data = open_node_data(given, plan);     // It holds the lock of the data directory until all actors have ended.
   if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
   // The repository belongs to the ensemble that has fenced the node.
   if (config.fenced_by != 0) config.backup = {};

@@ -2,23 +2,28 @@
 
 #include <spdlog/spdlog.h>
 
-#include "actors/node/startup.hpp"
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/older_copies.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::actors {
 
-node_data open_node_data(const node_config& file, const node_config& config) {
+node_data open_node_data(const node_config& file, const start_plan& plan) {
+  const auto& config = plan.config;
   node_data data;
-  data.client_address = persistence::read_client_address(config.data_dir);
+  data.client_address = *persistence::read_directory(config.data_dir).client_address;
   const auto opening = std::chrono::steady_clock::now();
-  data.storage = persistence::open_storage(storage_of(config));
+  data.storage = persistence::open_storage(plan.storage);
   data.load_time = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - opening);
   auto& storage = data.storage;
   if (!storage.warning.empty()) spdlog::warn(storage.warning);
   if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);
   if (!storage.healing.empty()) spdlog::warn(storage.healing);
-  if (storage.copied && !storage_of(config).decides_alone) spdlog::warn(persistence::advice_on_copy(config.data_dir));
+  if (storage.copied && !plan.storage.decides_alone)
+    spdlog::warn(config.data_dir.string() +
+                 ": these files are a copy, which may lack writes that this node has acknowledged, so the node serves "
+                 "only once every other voter is present. If a voter cannot come back, and this node never ran on "
+                 "later data, erase the original, delete " +
+                 (config.data_dir / persistence::original_file).string() + " and restart the node");
   if (config.moved)
     spdlog::warn(
         "`members` names only other addresses than the transaction log, so this data belongs to a clone or to an "

@@ -6,8 +6,7 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/mirror/mirror_actor.hpp"
-#include "actors/peer/options.hpp"
-#include "persistence/directory/storage.hpp"
+#include "actors/node/startup.hpp"
 
 namespace troupe::actors {
 
@@ -20,6 +19,6 @@ struct node_data {
 };
 
 /// `file`: the configuration as it was read. Logs what it has found. Throws persistence::storage_error.
-node_data open_node_data(const node_config& file, const node_config& with_members);
+node_data open_node_data(const node_config& file, const start_plan&);
 
 }  // namespace troupe::actors

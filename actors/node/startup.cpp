@@ -3,20 +3,37 @@
 #include <spdlog/spdlog.h>
 
 #include "actors/peer/admission.hpp"
+#include "cluster/members/addresses.hpp"
 #include "cluster/zab/member_history.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/fence_file.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/known_members.hpp"
-#include "persistence/directory/origin.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::actors {
 
-node_config with_known_members(node_config config, persistence::medium& on) {
-  if (const auto known = persistence::read_usable_members(config.data_dir, config.membership(), on))
-    config.take_members(*known);
-  config.fenced_by = persistence::read_fence(config.data_dir, on);
-  return config;
+namespace {
+
+bool is_lone_clone(const node_config& file, const zab::membership& usable, const persistence::directory_state& found) {
+  const auto listed = file.membership();
+  if (listed.members.size() != 1 || file.mirrors() || !usable.moved || usable.quorum({file.id})) return false;
+  if (*found.is_copy) return true;
+  // Without a sign of another machine, this may be a member whose file was cut short. Its clients' writes would be lost.
+  const auto* member = found.members->value().find(file.id);
+  const auto& host = listed.members.front().address.host;
+  return zab::names_machine(listed) && member != nullptr && member->address.host != host && host != "localhost" &&
+         host != "127.0.0.1";
+}
+
+}  // namespace
+
+start_plan plan_start(node_config file, const persistence::directory_state& found) {
+  start_plan plan{std::move(file), {}};
+  auto& config = plan.config;
+  if (const auto usable = found.usable_members(config.membership())) {
+    plan.detaches_clone = is_lone_clone(config, *usable, found);
+    config.take_members(*usable);
+  }
+  config.fenced_by = found.fenced_by();
+  plan.storage = storage_of(config);
+  return plan;
 }
 
 zab::membership addresses_in_file(const node_config& file, const node_config& config) {
@@ -25,17 +42,13 @@ zab::membership addresses_in_file(const node_config& file, const node_config& co
   return listed;
 }
 
-void accept_data_shared_with_observers(const node_config& config, persistence::medium& on) {
-  const auto listed = config.membership();
-  if (listed.members.size() > 1 && listed.quorum({config.id})) persistence::release_shared_origin(config.data_dir, on);
-}
-
 persistence::storage_settings storage_of(const node_config& c) {
   persistence::storage_settings s;
   s.directory = c.data_dir;
   s.ensemble = c.ensemble;
   s.self = c.id;
   s.decides_alone = c.membership().quorum({c.id}) && c.fenced_by == 0;
+  s.has_only_observers = c.membership().members.size() > 1 && c.membership().quorum({c.id});
   s.standalone = !c.peer_address && !c.moved;
   s.heals = !s.decides_alone;
   s.map_size_bytes = c.map_size_bytes;
@@ -62,10 +75,11 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   zab::member_history history(c.membership(), opened.log->state().members);
   history.committed(opened.database->zxid());
   o.instance = opened.instance;
-  o.mark = persistence::read_mark(c.data_dir, on);
+  const auto found = persistence::read_directory(c.data_dir, on);
+  o.mark = *found.mark;
   o.fresh = opened.database->zxid() == 0 && opened.log->state().last == 0;
   try {
-    o.history = persistence::history_of(c.data_dir, history.kept(), opened.committed, on);
+    o.history = found.history_of(history.kept(), opened.committed);
   } catch (const persistence::storage_error& e) {
     if (!o.fresh && !opened.lost) throw;
     spdlog::warn(fmt::format("{}. This node copies its data from its peers, and starts without that file", e.what()));
@@ -78,7 +92,7 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   };
   if (c.fenced_by == 0 || o.fresh)
     o.store_fence = [directory = c.data_dir, &on](std::uint64_t ensemble_id, node_id recovered) {
-      persistence::write_fence(directory, ensemble_id, recovered, on);
+      persistence::write_fence(directory, {ensemble_id, recovered}, on);
     };
   return o;
 }

@@ -13,8 +13,7 @@
 #include "cluster/status/findings.hpp"
 #include "cluster/status/member_rules.hpp"
 #include "cluster/status/wording.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "schema/version.hpp"
 
 namespace troupe::actors {
@@ -73,7 +72,7 @@ status::deployment detect_deployment(const node_config& config, const start_flag
   status::deployment found;
   found.config_file = file.string();
   found.is_zoo_cfg = flags.is_zoo_cfg;
-  found.is_drill = backup::is_drill(persistence::read_mark(config.data_dir));
+  found.is_drill = persistence::read_directory(config.data_dir).is_drill();
   found.data_dir = config.data_dir.string();
   found.pid = static_cast<std::uint32_t>(::getpid());
   found.issued_certificates = issued_certificates(config);

@@ -8,12 +8,7 @@
 #include "base/resident_memory.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/instance_file.hpp"
-#include "persistence/directory/known_members.hpp"
-#include "persistence/directory/listed_file.hpp"
-#include "persistence/directory/member_memory_file.hpp"
-#include "persistence/directory/older_copies.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/repair/healing.hpp"
 #include "schema/levels.hpp"
@@ -49,8 +44,8 @@ class system_environment final : public environment {
     persistence::write_known_members(data_dir_, now, listed_, medium_);
   }
   void note_epoch(zab::instance_id instance) const override {
-    persistence::forget_new(data_dir_, medium_);
-    if (!persistence::is_copy(data_dir_, medium_)) return;
+    medium_.move(data_dir_ / persistence::new_node_file, {});
+    if (!*files().is_copy) return;
     persistence::write_instance(data_dir_, instance, medium_);
     persistence::mark_original(data_dir_, medium_);
   }
@@ -63,16 +58,14 @@ class system_environment final : public environment {
   void note_listed_fingerprint(const std::string& text) const override {
     medium_.replace(data_dir_ / persistence::listed_file, text);
   }
-  std::optional<std::string> listed_fingerprint() const override {
-    return persistence::read_listed_fingerprint(data_dir_, medium_);
-  }
+  std::optional<std::string> listed_fingerprint() const override { return *files().listed; }
   void note_commit_point(zxid_t zxid) const override { commit_point_.write(zxid); }
-  zab::history_identity inherited_history() const override {
-    return persistence::read_history_file(data_dir_, medium_);
-  }
+  zab::history_identity inherited_history() const override { return *files().history; }
   std::uint8_t wanted_voters() const override { return backup::read_last_order(data_dir_, medium_).wanted_voters; }
 
  private:
+  persistence::directory_state files() const { return persistence::read_directory(data_dir_, medium_); }
+
   std::filesystem::path data_dir_;
   zab::membership listed_;
   persistence::medium& medium_;

@@ -39,7 +39,7 @@ inline const member* find_member(const std::vector<member>& list, node_id id) {
 struct options {
   node_id self = 1;
   std::string ensemble;
-  std::string mark;    ///< of a restored ensemble (persistence/directory/ensemble_mark.hpp); empty: it was not restored
+  std::string mark;    ///< of a restored ensemble; empty: it was not restored
   bool fresh = false;  ///< we have no data, and may join a restored ensemble (admission.hpp)
   /// Called when we join one: its mark and its identity are to be stored.
   std::function<void(const std::string& mark, const zab::history_identity&)> joined = [](auto&, auto&) {};

@@ -21,8 +21,8 @@ struct client_address_state {
   bool operator==(const client_address_state&) const = default;
 };
 
-/// Nothing if the file is missing. Throws storage_error for a file that cannot be read or parsed.
-std::optional<client_address_state> read_client_address(const std::filesystem::path& directory);
+/// Throws storage_error, which names the file.
+client_address_state parse_client_address(const std::filesystem::path& name, const std::string& text);
 void write_client_address(const std::filesystem::path& directory, const client_address_state&);
 
 }  // namespace troupe::persistence

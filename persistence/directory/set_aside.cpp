@@ -1,19 +1,11 @@
 #include "persistence/directory/set_aside.hpp"
 
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <string>
 
 #include "base/clock.hpp"
-#include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/founding.hpp"
-#include "persistence/directory/stopped_directory.hpp"
-#include "persistence/store/file_io.hpp"
-#include "persistence/store/moving.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::persistence {
 
@@ -21,130 +13,160 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr auto staged_name = "staged";
-constexpr auto next_name = "next";
-constexpr auto arriving_name = "next.moving";
-constexpr auto leaving_name = "before-next";
-
-bool has_entry(const fs::path& directory, const fs::path& name) {
-  std::error_code ignored;
-  return fs::exists(directory / name, ignored);
-}
+constexpr auto staged_folder = "staged";
 
 /// All other files stay. The operator may keep the configuration, the server log or a repository in the directory.
-constexpr std::array data_names{"log",        "state",         "identity", "members",        "history",    "restored",
-                                "new",        "not-alone",     "resync",   "client-address", "archive",    "spool",
-                                "mirror",     "mirror-source", "recopy",   "suspect",        "recovering", "damaged",
-                                "unfinished", "last-order",    "fenced"};
+constexpr std::array data_names{
+    "log",       "state",         members_file, history_file,        mark_file,   new_node_file,      origin_file,
+    resync_file, archive_file,    "spool",      mirror_file,         recopy_file, mirror_source_file, suspicion_file,
+    repair_file, last_order_file, fence_file,   client_address_file, "damaged",   unfinished_folder,  identity_file};
+/// Releases up to 0.5.0 moved these out of DIR/unfinished one by one.
+constexpr std::array founded_names{"log", "state", mark_file, history_file, origin_file, identity_file};
 
-/// True if only files of a node are there, such as after the loss of its stores. Any other directory may have a `log` too.
-bool has_only_leftovers(const fs::path& directory) {
-  bool found = false;
-  std::error_code failed;
-  for (fs::directory_iterator at(directory, failed), end; !failed && at != end; at.increment(failed)) {
-    const auto name = at->path().filename().string();
-    const auto is_in = [&](const auto& names) { return std::find(names.begin(), names.end(), name) != names.end(); };
-    constexpr std::array others{
-        "lock", "lost+found", "ballast", "last-start", "pause", "order", "kerberos-replay-cache", staged_name};
-    if (is_in(others) || name.starts_with(set_aside_prefix) || name.starts_with(temporary_prefix)) continue;
-    if (!is_in(data_names)) return false;
-    if ((name != "log" && name != "state") || !is_empty_store(at->path())) found = true;
+bool is_among(const std::string& name, const auto& names) { return std::ranges::find(names, name) != names.end(); }
+
+/// The names in the directory, without those that say nothing about its data.
+std::vector<std::string> telling_names(const fs::path& directory, volume& on) {
+  auto names = on.has_directory(directory) ? on.list(directory) : std::vector<std::string>{};
+  std::erase_if(names, [&](const std::string& name) {
+    if (name == "log" || name == "state") return on.is_empty_store(directory / name);
+    return is_among(name, std::array{"lock", "lost+found", "ballast", "last-start", "pause"}) ||
+           name.starts_with("order") || name.starts_with(set_aside_prefix) || name.starts_with(temporary_prefix);
+  });
+  return names;
+}
+
+std::shared_ptr<void> lock_as_command(const fs::path& directory, volume& on) {
+  auto lock = on.lock(directory, volume::lock_kind::exclusive);
+  on.give_to_owner(directory / "lock");
+  return lock;
+}
+
+/// The error that has made this necessary is the one to report.
+void discard(const fs::path& path, volume& on) try { on.move(path, {}); } catch (const storage_error&) {
+  return;
+}
+
+void stage(const fs::path& staged, const data_writer& write, const fs::path& complete, volume& on) {
+  try {
+    on.move(staged, {});
+    on.make_owned_directory(staged);
+    write(staged);
+    on.give_to_owner(staged);
+  } catch (...) {
+    discard(staged, on);
+    throw;
   }
-  return found;
+  on.move(staged, complete);
 }
 
-void move_data_entries(const fs::path& from, const fs::path& to) {
-  for (const auto* name : data_names) move_path(from / name, to / name);
+void move_data_entries(const fs::path& from, const fs::path& to, volume& on) {
+  for (const auto* name : data_names) on.move(from / name, to / name);
 }
 
-void make_subdirectory(const fs::path& path) {
-  make_directory(path);
-  inherit_owner(path, path.parent_path());
+void move_into_place(const fs::path& directory, volume& on) {
+  move_data_entries(directory / arriving_folder, directory, on);
+  on.move(directory / arriving_folder, {});
 }
 
-fs::path unused_aside_directory(const fs::path& directory) {
-  for (auto time_ms = system_clock_ms();; ++time_ms) {
-    const auto name = std::string(set_aside_prefix) + utc_text(time_ms);
-    if (!has_entry(directory, name)) return directory / name;
+fs::path unused_aside_directory(const fs::path& directory, volume& on) {
+  for (auto time_ms = on.now_ms();; ++time_ms) {
+    auto aside = directory / (std::string(set_aside_prefix) + utc_text(time_ms));
+    if (!on.exists(aside)) return aside;
   }
-}
-
-/// Makes an empty DIR/staged, which goes with the result.
-std::shared_ptr<void> begin_staging(const fs::path& directory) {
-  // DIR/lock is shared with commands that only read.
-  auto lock = std::make_shared<unique_fd>(open_file(directory, O_RDONLY | O_DIRECTORY));
-  if (::flock(lock->get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-    throw storage_error(directory.string() + ": another restore or recovery is in progress; wait until it has ended");
-  const auto staged = directory / staged_name;
-  move_path(staged, {});
-  make_subdirectory(staged);
-  const auto remove_staged = [lock, staged](void*) {
-    std::error_code ignored;
-    fs::remove_all(staged, ignored);
-  };
-  return {lock.get(), remove_staged};
-}
-
-bool has_next_data(const fs::path& directory) {
-  return has_entry(directory, next_name) || has_entry(directory, arriving_name);
 }
 
 }  // namespace
 
-bool has_files_of_a_node(const fs::path& directory) {
-  return has_entry(directory, "identity") || has_entry(directory, "log/data.mdb") ||
-         has_entry(directory, "state/data.mdb") || has_next_data(directory);
-}
-
-void require_replaceable(const fs::path& directory) {
-  if (has_files_of_a_node(directory) || has_only_leftovers(directory))
-    lock_for_reading(directory);
-  else
-    require_foundable(directory);
-}
-
-bool is_half_replaced(const fs::path& directory) {
-  return has_entry(directory, leaving_name) || has_entry(directory, arriving_name);
-}
-
-fs::path adopt_next_data(const fs::path& directory) {
-  if (!has_next_data(directory)) return {};
-  const auto lock = lock_directory(directory);
-  inherit_owner(directory / "lock", directory);
-  if (has_entry(directory, next_name)) {
-    make_subdirectory(directory / leaving_name);
-    move_data_entries(directory, directory / leaving_name);
-    move_path(directory / next_name, directory / arriving_name);
+void require_foundable(const fs::path& directory, volume& on) {
+  const auto names = telling_names(directory, on);
+  for (const auto& name : names) {
+    if (name == unfinished_folder || name == new_node_file) continue;
+    if (is_among(name, founded_names) && is_among(unfinished_folder, names)) continue;
+    throw storage_error(directory.string() + ": is not empty, it has '" + name +
+                        "'; use an empty data directory, or move its contents away, as `restore --replace` does");
   }
-  const auto aside = unused_aside_directory(directory);
-  move_path(directory / leaving_name, aside);
-  move_data_entries(directory / arriving_name, directory);
-  move_path(directory / arriving_name, {});
-  return fs::exists(aside) ? aside : last_set_aside(directory);
 }
 
-fs::path replace_data(const fs::path& directory, const std::function<void(const fs::path&)>& fill) {
-  adopt_next_data(directory);
-  if (!has_files_of_a_node(directory) && !has_only_leftovers(directory)) {
-    fill(directory);
+void create_data(const fs::path& directory, const data_writer& write, volume& on) {
+  const bool existed = on.has_directory(directory);
+  require_foundable(directory, on);
+  on.make_owned_directory(directory);
+  const auto lock = lock_as_command(directory, on);
+  require_foundable(directory, on);
+  try {
+    if (on.exists(directory / unfinished_folder))
+      for (const auto* name : founded_names) on.move(directory / name, {});
+    stage(directory / unfinished_folder, write, directory / arriving_folder, on);
+  } catch (...) {
+    discard(directory / "lock", on);
+    if (!existed && on.list(directory).empty()) discard((fs::absolute(directory) / "").parent_path(), on);
+    throw;
+  }
+  move_into_place(directory, on);
+}
+
+bool has_data_to_set_aside(const fs::path& directory, volume& on) {
+  if (read_directory(directory, on).has_files_of_a_node()) return true;
+  // Any other directory may have a `log` too, so all of its names must be those of a node.
+  auto names = telling_names(directory, on);
+  std::erase(names, staged_folder);
+  std::erase(names, "kerberos-replay-cache");
+  return !names.empty() && std::ranges::all_of(names, [](const auto& name) { return is_among(name, data_names); });
+}
+
+void require_replaceable(const fs::path& directory, volume& on) {
+  if (has_data_to_set_aside(directory, on))
+    on.lock(directory, volume::lock_kind::staging);
+  else
+    require_foundable(directory, on);
+}
+
+fs::path replace_data(const fs::path& directory, const data_writer& write, volume& on) {
+  adopt_next_data(directory, on);
+  if (!has_data_to_set_aside(directory, on)) {
+    write(directory);
     return {};
   }
-  auto stopped = lock_for_reading(directory);
-  const auto staging = begin_staging(directory);
-  const auto staged = directory / staged_name;
-  fill(staged);
-  for (const auto& entry : fs::directory_iterator(staged)) inherit_owner(entry.path(), directory);
-  move_path(staged, directory / next_name);
-  stopped.reset();
-  return adopt_next_data(directory);
+  auto lock = on.lock(directory, volume::lock_kind::staging);
+  stage(directory / staged_folder, write, directory / next_folder, on);
+  lock.reset();
+  return adopt_next_data(directory, on);
 }
 
-fs::path last_set_aside(const fs::path& directory) {
-  fs::path last;
-  std::error_code failed;
-  for (fs::directory_iterator at(directory, failed), end; !failed && at != end; at.increment(failed))
-    if (at->path().filename().string().starts_with(set_aside_prefix) && at->path() > last) last = at->path();
-  return last;
+fs::path adopt_next_data(const fs::path& directory, volume& on) {
+  if (!read_directory(directory, on).has_next_data) return {};
+  const auto lock = lock_as_command(directory, on);
+  if (on.exists(directory / next_folder)) {
+    on.make_owned_directory(directory / leaving_folder);
+    move_data_entries(directory, directory / leaving_folder, on);
+    on.move(directory / next_folder, directory / arriving_folder);
+  }
+  const auto aside = unused_aside_directory(directory, on);
+  on.move(directory / leaving_folder, aside);
+  move_into_place(directory, on);
+  return on.exists(aside) ? aside : last_set_aside(directory, on);
+}
+
+void refuse_unfinished(const directory_state& found, volume& on) {
+  const auto directory = found.path.string();
+  if (found.is_half_replaced)
+    throw storage_error(directory + ": its data is being replaced; start the node, which finishes that");
+  if (!found.is_unfinished) return;
+  if (const auto aside = last_set_aside(found.path, on).string(); !aside.empty())
+    throw storage_error(directory + ": holds a restore or recovery that did not finish. Its earlier data is in " +
+                        aside + "; run the restore again, or `troupe recover --data=" + aside + " --into=" + directory +
+                        "`");
+  throw storage_error(
+      directory + ": holds an import or restore that did not finish; run it again, or remove the directory's content");
+}
+
+fs::path last_set_aside(const fs::path& directory, volume& on) {
+  std::string last;
+  if (on.exists(directory))
+    for (const auto& name : on.list(directory))
+      if (name.starts_with(set_aside_prefix)) last = std::max(last, name);
+  return last.empty() ? fs::path() : directory / last;
 }
 
 }  // namespace troupe::persistence

@@ -1,14 +1,10 @@
 #include "persistence/directory/stopped_directory.hpp"
 
-#include <fcntl.h>
-
 #include <cerrno>
 
-#include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/founding.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/store/file_io.hpp"
-#include "persistence/store/slot_file.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::persistence {
@@ -23,29 +19,13 @@ constexpr std::size_t bytes_at_once = std::size_t{4} << 20;
 std::filesystem::path require_data(std::filesystem::path directory) {
   std::error_code ignored;
   if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
-  refuse_unfinished(directory);
-  require_known_level(directory);
-  if (!std::filesystem::exists(directory / "log" / "data.mdb", ignored))
+  const auto found = read_directory(directory);
+  refuse_unfinished(found);
+  found.require_known_level();
+  if (!found.has_log)
     throw storage_error(directory.string() + ": is not the data directory of a node; specify the node's data-dir" +
                         (std::filesystem::exists(directory / "node-1", ignored) ? ", such as node-1/data in it" : ""));
   return directory;
-}
-
-std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory) {
-  const auto file = directory / "lock";
-  auto fd = open_file(file, O_RDONLY, true);
-  if (!fd) return nullptr;  // a copy of a directory has none
-  struct flock whole {};
-  whole.l_type = F_RDLCK;
-  whole.l_whence = SEEK_SET;
-  if (::fcntl(fd.get(), F_OFD_SETLK, &whole) != 0) {
-    if (errno != EAGAIN && errno != EACCES) fail_file(file, "lock", errno);
-    auto holder = read_at(fd, file, 32, 0);
-    while (!holder.empty() && holder.back() == '\n') holder.pop_back();
-    throw storage_error(directory.string() + ": in use by a running node (process " +
-                        (holder.empty() ? "unknown" : holder) + "); stop the node first");
-  }
-  return std::make_shared<unique_fd>(std::move(fd));
 }
 
 void apply_record(tree::database& to, const log_record& record, std::vector<tree::applied_change>& changes) {
@@ -65,7 +45,7 @@ stopped_directory::stopped_directory(const std::filesystem::path& directory)
 stopped_directory::stopped_directory(std::filesystem::path directory, medium& on, std::shared_ptr<void> lock)
     : directory_(std::move(directory)),
       lock_(std::move(lock)),
-      owner_(describe_owner(directory_, on)),
+      owner_(read_directory(directory_, on).owner_text()),
       log_({.directory = directory_ / "log", .map_size_bytes = map_size, .journaled = true}, on),
       state_(directory_ / "state", map_size, on),
       log_state_(log_.state()),

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/directory/data_directory.hpp"
 #include "persistence/log/lmdb_log.hpp"
 
 namespace troupe::persistence {
@@ -47,9 +48,6 @@ class stopped_directory {
   zab::log_state log_state_;
   zxid_t last_ = 0;
 };
-
-/// Shared with other readers, against a node. Nothing is written. Refuses, naming the pid, if a node has the directory.
-std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory);
 
 /// How many records stand behind `after` up to `last`; those of earlier epochs than the last are not known, and left out.
 inline std::uint64_t records_between(zxid_t after, zxid_t last) {

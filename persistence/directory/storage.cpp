@@ -9,15 +9,9 @@
 #include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/founding.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/instance_file.hpp"
-#include "persistence/directory/known_members.hpp"
-#include "persistence/directory/member_memory_file.hpp"
-#include "persistence/directory/older_copies.hpp"
-#include "persistence/directory/origin.hpp"
+#include "persistence/directory/opening_plan.hpp"
 #include "persistence/directory/set_aside.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/repair/healing.hpp"
@@ -93,46 +87,7 @@ void load_epochs(storage& out) {
   }
 }
 
-/// With a zoo.cfg the node's data is in dataDir/troupe. It must not serve an empty tree beside the data that was meant for it.
-void refuse_misplaced_restore(const std::filesystem::path& directory) {
-  const auto parent = directory.parent_path();
-  if (directory.filename() != "troupe" || has_files_of_a_node(directory) || !last_set_aside(directory).empty()) return;
-  if (!system_medium().exists(parent / mark_file) || !belongs_to_nobody(parent)) return;
-  throw storage_error(parent.string() + ": holds restored data, but this node reads " + directory.string() +
-                      "; repeat the restore with --into=" + directory.string());
-}
-
-}  // namespace
-
-void open_stores(const storage_settings& s, medium& on, storage& out) {
-  journaled_log_settings log_settings;
-  log_settings.directory = s.directory / "log";
-  log_settings.map_size_bytes = s.map_size_bytes;
-  log_settings.journal_bytes = s.journal_bytes;
-  log_settings.flush_bytes = staggered_flush_bytes(s);
-  log_settings.mendable = s.heals;
-  auto log = std::make_unique<journaled_log>(log_settings, on);
-  auto state = std::make_unique<lmdb_state>(s.directory / "state", s.map_size_bytes, on);
-  settle_install(*log, *state);
-  check_consistency(s.directory, log->state(), state->zxid());
-  out.database = state->load();
-  out.log = std::move(log), out.state = std::move(state);
-}
-
-void look_for_copy(const storage_settings& s, medium& on, storage& out) {
-  out.reached = read_reached(s.directory, on);
-  out.memories = read_member_memories(s.directory, on);
-  out.copied = is_copy(s.directory, on);
-  const auto instance = establish_instance(s.directory, out.copied, out.log->state().current_epoch != 0, on);
-  out.instance = instance.id;
-  if (!instance.warning.empty()) append_item(out.warning, "; ", instance.warning);
-  if (!out.copied) mark_original(s.directory, on);
-  out.origin = establish_origin(s.directory, s.decides_alone, out.log->state().last, on);
-  out.is_new = !out.lost && !out.copied && is_marked_new(s.directory, on);
-  if (s.standalone && (out.log->state().last == 0 || read_history_file(s.directory, on).id == 0))
-    write_history_file(s.directory, {on.fresh_id()}, on);
-}
-
+/// Neither `committed` nor `epochs` ends before the checkpoint.
 void load_commit_point(const storage_settings& s, medium& on, storage& out) {
   out.committed = out.state->zxid();
   if (out.database) out.epochs = out.database->epochs();
@@ -152,6 +107,103 @@ void load_commit_point(const storage_settings& s, medium& on, storage& out) {
                  zxid_text(out.log->state().last) + "; ignoring this commit point. Check the disk for errors";
 }
 
+/// With a zoo.cfg the node's data is in dataDir/troupe. It must not serve an empty tree beside the data that was meant for it.
+void refuse_misplaced_restore(const directory_state& found, volume& on) {
+  const auto& directory = found.path;
+  if (directory.filename() != "troupe" || found.has_files_of_a_node() || !last_set_aside(directory, on).empty()) return;
+  const auto parent = read_directory(directory.parent_path(), on);
+  if (!parent.has_identity || parent.mark->empty() || !parent.is_unassigned()) return;
+  throw storage_error(parent.path.string() + ": holds restored data, but this node reads " + directory.string() +
+                      "; repeat the restore with --into=" + directory.string());
+}
+
+opening_plan check_and_plan(const directory_state& found, const storage_settings& s, volume& on) {
+  refuse_misplaced_restore(found, on);
+  refuse_unfinished(found, on);
+  return plan_opening(found, s);
+}
+
+void take_from_member(const directory_state& found, node_id self, medium& on) {
+  const auto former = found.owner->value();
+  if (!*found.is_copy) mark_borrowed(found.path, former.node, on);
+  // The directory's own identity comes last, so that the next start repeats an interrupted run.
+  for (auto [part, owner] : {std::pair(found.path / "log", *found.log_owner),
+                             std::pair(found.path / "state", *found.state_owner), std::pair(found.path, former)}) {
+    if (!owner.is(former.node, former.ensemble)) continue;
+    owner.node = self;
+    write_owner(part, owner, on);
+  }
+  // After a mistyped id, the files are the original of their node again.
+  if (*found.borrowed_from == self) mark_original(found.path, on);
+}
+
+/// The stores have an identity of their own, so that one which was swapped for another node's is known.
+void identify_stores(const directory_state& found, const storage_settings& s, medium& on) {
+  for (const auto& [part, owner] : {std::pair("log", *found.log_owner), std::pair("state", *found.state_owner)}) {
+    if (owner.node != 0) continue;
+    on.move(s.directory / part / identity_file, {});  // It may be corrupt.
+    write_identity(s.directory / part, s.ensemble, s.self, on);
+  }
+}
+
+/// A copy gets a new id, which the node stores only when it enters an epoch. Until then the operator can declare the copy to be
+/// the original.
+void establish_instance(const directory_state& found, medium& on, storage& out) {
+  out.copied = *found.is_copy;
+  out.instance = out.copied ? 0 : found.instance->value_or(0);
+  const bool is_known = out.instance != 0;
+  if (!is_known) out.instance = zab::make_instance(on.fresh_id(), out.log->state().current_epoch != 0);
+  if (out.copied) return;
+  if (!is_known && *found.instance)
+    append_item(out.warning, "; ",
+                (found.path / instance_file).string() +
+                    ": is corrupt, so this node gets a new instance id. It votes again once the other voters have "
+                    "committed that id");
+  if (!is_known) write_instance(found.path, out.instance, on);
+  mark_original(found.path, on);
+}
+
+/// It is stored before the node opens its peer port.
+zxid_t establish_origin(const directory_state& found, bool decides_alone, zxid_t last, medium& on) {
+  const auto& origin = *found.origin;
+  if (origin && origin->is_shared) write_origin(found.path, {origin->zxid}, on);
+  if (origin) return origin->zxid;
+  if (decides_alone) return 0;
+  // A log that names the members was written together with them.
+  const zxid_t first = *found.members ? 0 : last;
+  write_origin(found.path, {first}, on);
+  return first;
+}
+
+void complete_small_files(const storage_settings& s, medium& on, storage& out) {
+  const auto found = read_directory(s.directory, on);
+  const auto last = out.log->state().last;
+  identify_stores(found, s, on);
+  establish_instance(found, on, out);
+  out.origin = establish_origin(found, s.decides_alone, last, on);
+  out.reached = *found.reached;
+  out.memories = *found.memories;
+  out.is_new = !out.lost && !out.copied && found.is_new;
+  if (s.standalone && (last == 0 || found.history->id == 0)) write_history_file(s.directory, {on.fresh_id()}, on);
+}
+
+}  // namespace
+
+void open_stores(const storage_settings& s, medium& on, storage& out) {
+  journaled_log_settings log_settings;
+  log_settings.directory = s.directory / "log";
+  log_settings.map_size_bytes = s.map_size_bytes;
+  log_settings.journal_bytes = s.journal_bytes;
+  log_settings.flush_bytes = staggered_flush_bytes(s);
+  log_settings.mendable = s.heals;
+  auto log = std::make_unique<journaled_log>(log_settings, on);
+  auto state = std::make_unique<lmdb_state>(s.directory / "state", s.map_size_bytes, on);
+  settle_install(*log, *state);
+  check_consistency(s.directory, log->state(), state->zxid());
+  out.database = state->load();
+  out.log = std::move(log), out.state = std::move(state);
+}
+
 zab::log_state state_of(const storage& s) {
   auto out = s.log->state();
   out.lost = s.lost;
@@ -166,49 +218,27 @@ zab::log_state state_of(const storage& s) {
   return out;
 }
 
-storage open_storage(const storage_settings& s) {
-  // Damage is dealt with below, once the directory is ours.
-  auto founded = [&] {
-    try {
-      return belongs_to_nobody(s.directory);
-    } catch (const data_damage&) {
-      return false;
-    }
-  };
-  // ZooKeeper's operators seed a node with a copy of another node's files. As a copy it gets a new instance id, and is not
-  // trusted to have all that this node has acknowledged. That also makes a mistyped id harmless.
-  const auto is_seeded = [&] {
-    return !s.decides_alone && is_of_another_member(s.directory, s.ensemble, s.self) &&
-           (is_copy(s.directory) || (read_known_members(s.directory) && std::filesystem::exists(s.directory / "log")));
-  };
-  refuse_misplaced_restore(s.directory);
-  if (check_directory(s.directory)) {
-    refuse_unfinished(s.directory);
-    try {
-      if (!founded() && !is_seeded()) check_identity(s.directory, s.ensemble, s.self);
-    } catch (const data_damage&) {
-      if (!s.heals) throw;
-    }
-  }
-  make_directory(s.directory);
+storage open_storage(const storage_settings& s, volume& on) {
+  on.has_directory(s.directory);
+  check_and_plan(read_directory(s.directory, on), s, on);  // A node that is refused creates nothing.
+  on.make_directory(s.directory);
   storage out;
-  out.lock = lock_directory(s.directory);
-  if (founded()) write_identity(s.directory, s.ensemble, s.self);
-  const auto seeded_from = is_seeded() ? describe_owner(s.directory, system_medium()) : "";
-  if (!seeded_from.empty()) reassign_directory(s.directory, s.self);
-  const bool has_data = identify_or_heal(s, system_medium());
-  out.warning = check_free_space(s.directory, free_bytes(s.directory), s.min_free_bytes, has_data);
-  if (!seeded_from.empty())
+  out.lock = on.lock(s.directory, volume::lock_kind::exclusive);
+  const auto found = read_directory(s.directory, on);
+  const auto plan = check_and_plan(found, s, on);
+  if (plan.releases_origin) on.move(s.directory / origin_file, {});
+  if (plan.takes_from_member) take_from_member(found, s.self, on);
+  if (!plan.reason_to_repair.empty())
+    out.healing = set_stores_aside(s.directory, plan.reason_to_repair, plan.more_to_set_aside, on);
+  out.warning = check_free_space(s.directory, on.free_bytes(s.directory), s.min_free_bytes, plan.has_data);
+  if (plan.takes_from_member)
     append_item(out.warning, "; ",
-                s.directory.string() + ": was copied from " + seeded_from + ", and now belongs to this node");
-  if (!has_data) write_identity(s.directory, s.ensemble, s.self);  // not for one that was refused
-  refuse_lone_voter(s.directory, s.decides_alone);
-  out.healing = heal_if_swapped(s);
-  for (auto part : {"log", "state"}) make_directory(s.directory / part);
-  open_stores_or_heal(s, system_medium(), out);
-  identify_parts(s.directory, s.ensemble, s.self);
-  look_for_copy(s, system_medium(), out);
-  load_commit_point(s, system_medium(), out);
+                s.directory.string() + ": was copied from " + found.owner_text() + ", and now belongs to this node");
+  if (plan.writes_identity) write_identity(s.directory, s.ensemble, s.self, on);
+  if (found.wants_resync) on.move(s.directory / resync_file, {});
+  open_stores_or_heal(s, on, out);
+  complete_small_files(s, on, out);
+  load_commit_point(s, on, out);
   if (s.ballast) create_ballast(s.directory, s.min_free_bytes);
   return out;
 }

@@ -1,27 +1,6 @@
 #pragma once
 /// A node's data directory: opened once, by one process, and made consistent.
-///
-///   DIR/lock        held (fcntl) while a process uses the directory; says whose it is
-///   DIR/identity    level, node id and ensemble name, double, with CRC32C: a directory of another node is refused, and
-///                   one that needs a newer release
-///   DIR/not-alone   there if the node was one of several voters: no start without the others' consent (origin.hpp)
-///   DIR/members     the ensemble's id and members (known_members.hpp)
-///   DIR/history     the identity of restored, imported or standalone data (history_file.hpp)
-///   DIR/client-address   whether a reconfiguration has moved the client port (client_address.hpp)
-///   DIR/mirror      the data is a mirror of ZooKeeper, or was one (actors/mirror/protocol/note.hpp)
-///   DIR/mirror-source   which ZooKeeper that is
-///   DIR/last-start  the flags and variables of the last start, for `troupe node --as-started`
-///   DIR/new         the node has never belonged to one (data_directory.hpp)
-///   DIR/log/        LMDB: records by zxid, epochs; journal  (journaled_log.hpp)
-///   DIR/state/      LMDB: checkpoint of the tree           (state_store.hpp)
-///   DIR/log/identity, DIR/state/identity   whose these are (data_directory.hpp)
-///   DIR/log/original, DIR/log/reached   what tells an older copy (older_copies.hpp)
-///   DIR/log/listed  what detects an edit of `members` (listed_file.hpp)
-///   DIR/log/memory  the memory of the members (member_memory_file.hpp)
-///   DIR/log/instance   the instance id (instance_file.hpp)
-///   DIR/log/committed   the commit point (commit_point.hpp)
-///   DIR/damaged/, DIR/recovering, DIR/suspect   after damage (healing.hpp)
-///   DIR/ballast     64 MiB that are freed when the disk is full, so that a node can still be repaired
+/// docs/data-directory.md lists its files.
 
 #include <filesystem>
 #include <memory>
@@ -29,8 +8,8 @@
 #include <vector>
 
 #include "persistence/store/log_store.hpp"
-#include "persistence/store/medium.hpp"
 #include "persistence/store/state_store.hpp"
+#include "persistence/store/volume.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::persistence {
@@ -46,7 +25,8 @@ struct storage_settings {
   std::size_t flush_bytes = std::size_t{1} << 20;       ///< of the log: waits for LMDB; varied by node
   std::size_t min_free_bytes = std::size_t{256} << 20;  ///< free-space watermark
   bool ballast = true;
-  bool standalone = false;  ///< the node has no peer address, so it never writes a founding record
+  bool standalone = false;          ///< the node has no peer address, so it never writes a founding record
+  bool has_only_observers = false;  ///< it has peers, but is a quorum by itself
 };
 
 struct storage {
@@ -70,22 +50,12 @@ struct storage {
 
 /// Creates what is missing, checks identity, sizes and epochs, finishes or drops an interrupted install, loads the
 /// checkpoint. Throws storage_error with one clear line.
-storage open_storage(const storage_settings&);
+storage open_storage(const storage_settings&, volume& = system_volume());
 
-/// The part of it behind the identity, on any medium: opens log and checkpoint, settles an interrupted install, checks
-/// that they fit each other, loads the checkpoint.
+/// A part of it: opens log and checkpoint, settles an interrupted install, checks that they fit each other, loads the checkpoint.
 void open_stores(const storage_settings&, medium&, storage&);
-
-/// The part behind that: fills in `copied`, `instance`, `reached`, `memories`, `origin` and `is_new`. A copy stays one until its node has entered an epoch.
-void look_for_copy(const storage_settings&, medium&, storage&);
-
-/// Fills in `committed` and `epochs`, once the stores are open and `damaged` is known. Neither ends before the checkpoint.
-void load_commit_point(const storage_settings&, medium&, storage&);
 
 /// The log's state with what the machines have to know of damage.
 zab::log_state state_of(const storage&);
-
-/// Bytes free on the disk of the directory, for the watermark.
-std::uint64_t free_bytes(const std::filesystem::path& directory);
 
 }  // namespace troupe::persistence

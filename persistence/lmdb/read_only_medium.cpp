@@ -31,6 +31,7 @@ class without_changes : public medium {
     return std::make_unique<unchanged_file>(std::move(below));
   }
   bool exists(const std::filesystem::path& name) const override { return below_.exists(name); }
+  std::uint64_t birth(const std::filesystem::path& name) const override { return below_.birth(name); }
   void sync_directory(const std::filesystem::path&) override {}
   void move(const std::filesystem::path&, const std::filesystem::path&) override {}
   void replace(const std::filesystem::path&, std::string_view) override {}

@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/directory/storage.hpp"
-#include "persistence/store/slot_file.hpp"
 
 namespace troupe::persistence {
 
@@ -28,8 +26,8 @@ directory_check::log_summary directory_check::check_log(const progress& told) {
 
 directory_check::tree_summary directory_check::check_together(const progress& told) {
   if (opened_->log_is_superseded()) return check_checkpoint(told);
-  if (!slot_file::peek(directory_ / "identity", on_) && directory_.filename() != "damaged")
-    throw data_damage((directory_ / "identity").string() + ": missing, although the directory contains data");
+  if (!*read_directory(directory_, on_).owner && directory_.filename() != "damaged")
+    throw data_damage((directory_ / identity_file).string() + ": missing, although the directory contains data");
   if (opened_->checkpoint() < opened_->first())
     throw data_damage(directory_.string() + ": the checkpoint is at " + zxid_text(opened_->checkpoint()) +
                       ", but the log begins after " + zxid_text(opened_->first()));
@@ -38,8 +36,9 @@ directory_check::tree_summary directory_check::check_together(const progress& to
 }
 
 void directory_check::check_other_files() const {
-  read_known_members(directory_, on_);
-  read_history_file(directory_, on_);
+  const auto found = read_directory(directory_, on_);
+  found.members.require_intact();
+  found.history.require_intact();
 }
 
 }  // namespace troupe::persistence

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/lmdb/lmdb_trial.hpp"
 #include "persistence/log/high_water.hpp"
 #include "persistence/store/slot_file.hpp"
@@ -14,19 +14,6 @@ namespace {
 enum class step : char { none = 0, moving = 1, moved = 2, dropping = 3 };
 constexpr char looked_at = 3;  ///< in DIR/suspect
 constexpr std::size_t most_words = slot_file::max_payload - 1;
-
-std::filesystem::path note_of(const std::filesystem::path& directory) { return directory / "recovering"; }
-std::filesystem::path suspicion_of(const std::filesystem::path& directory) { return directory / "suspect"; }
-
-/// The first byte of a note; 0: there is none. One that can't be read says no more than that it was there.
-char peek(const std::filesystem::path& note, char unreadable, medium& on) {
-  try {
-    auto found = slot_file::peek(note, on);
-    return found && !found->empty() ? found->front() : '\0';
-  } catch (const data_damage&) {
-    return unreadable;
-  }
-}
 
 void write_note(const std::filesystem::path& note, char what, std::string_view why, medium& on) {
   try {
@@ -44,7 +31,6 @@ void write_note(const std::filesystem::path& note, char what, std::string_view w
 /// An interrupted start may have left the note in the page cache only. A power failure would then lose the note but keep
 /// what this start does because of it, and the node would take itself for a new one instead of one that lost its data.
 void make_note_durable(const std::filesystem::path& note, medium& on) {
-  if (peek(note, '\0', on) == 0) return;
   const slot_file synced_by_opening(note, on);
   on.sync_directory(note.parent_path());
 }
@@ -61,34 +47,26 @@ bool was_whole(const std::filesystem::path& directory, medium& on) {
 
 void finish_moving(const std::filesystem::path& directory, bool keep, medium& on) {
   for (auto part : {"log", "state"}) on.move(directory / part, keep ? directory / "damaged" / part : "");
-  write_note(note_of(directory), static_cast<char>(step::moved), "", on);
+  write_note(directory / repair_file, static_cast<char>(step::moved), "", on);
 }
 
-void set_aside(const std::filesystem::path& directory, const std::string& why, bool with_identity, medium& on) {
-  auto at = static_cast<step>(peek(note_of(directory), static_cast<char>(step::moving), on));
-  if (at == step::none || at == step::moved) {
-    const bool keep = at == step::none || was_whole(directory, on);
-    if (keep) on.move(directory / "damaged", {});
-    at = keep ? step::moving : step::dropping;
-  }
-  // Also when an earlier start wrote the note: it may not be durable, or not readable.
-  write_note(note_of(directory), static_cast<char>(at), why, on);
-  if (with_identity) on.move(directory / "identity", directory / "damaged" / "identity");
-  finish_moving(directory, at == step::moving, on);
+/// A note that cannot be read says no more than that it was there.
+step step_of(const directory_state& found, step unreadable) {
+  return static_cast<step>(found.repair_step.or_if_corrupt(static_cast<char>(unreadable)));
 }
 
-std::string words_for(const storage_settings& s, const std::string& why) {
-  return why + ": this node has set its log and checkpoint aside, in " + (s.directory / "damaged").string() +
-         ", and copies the data from its peers. It does not vote until then; no action is needed";
+void open_or_create_stores(const storage_settings& s, volume& on, storage& out) {
+  for (const auto* part : {"log", "state"}) on.make_directory(s.directory / part);
+  open_stores(s, on, out);
 }
 
 /// Only files that end a reader too are to blame: a bug that ends all nodes must not cost them their data.
-void open_stores_warily(const storage_settings& s, medium& on, storage& out) {
-  if (const auto note = crash_note_of(s.directory); on.exists(note)) {
+void open_stores_warily(const storage_settings& s, volume& on, storage& out) {
+  if (read_directory(s.directory, on).has_crashed) {
     for (const auto* part : {"log", "state"}) require_readable(s.directory / part);
-    on.move(note, {});
+    on.move(crash_note_of(s.directory), {});
   }
-  open_stores(s, on, out);
+  open_or_create_stores(s, on, out);
 }
 
 /// Damage that the node can live with, or be rid of with the help of others.
@@ -107,54 +85,49 @@ void look_for_damage(const storage_settings& s, bool everywhere, medium& on, sto
   if (damaged.empty()) return;
   auto what =
       place + std::to_string(damaged.size()) + " records are corrupt, the first is " + zxid_text(damaged.front());
-  if (std::max(out.database->level(), marked_level(s.directory, on)) < level_since("Zab.recordsWanted"))
-    throw data_damage(what);
+  const auto marked_level = read_directory(s.directory, on).owner->value().level;
+  if (std::max(out.database->level(), marked_level) < level_since("Zab.recordsWanted")) throw data_damage(what);
   out.healing = what + ": this node fetches them from its peers, and does not vote until then";
   out.damaged = std::move(damaged);
 }
 
 }  // namespace
 
-bool identify_or_heal(const storage_settings& s, medium& on) {
-  try {
-    return check_identity(s.directory, s.ensemble, s.self, on);
-  } catch (const data_damage& e) {
-    if (!s.heals) throw;
-    set_aside(s.directory, e.found(), true, on);
-    return false;
+std::string set_stores_aside(const std::filesystem::path& directory, const std::string& why,
+                             const std::vector<const char*>& more, medium& on) {
+  auto at = step_of(read_directory(directory, on), step::moving);
+  if (at == step::none || at == step::moved) {
+    const bool keep = at == step::none || was_whole(directory, on);
+    if (keep) on.move(directory / "damaged", {});
+    at = keep ? step::moving : step::dropping;
   }
+  // Also when an earlier start wrote the note: it may not be durable, or not readable.
+  write_note(directory / repair_file, static_cast<char>(at), why, on);
+  for (const auto* name : more) on.move(directory / name, directory / "damaged" / name);
+  finish_moving(directory, at == step::moving, on);
+  return why + ": this node has set its log and checkpoint aside, in " + (directory / "damaged").string() +
+         ", and copies the data from its peers. It does not vote until then; no action is needed";
 }
 
-std::string heal_if_swapped(const storage_settings& s) {
-  const auto why = foreign_part(s.directory);
-  if (why.empty()) return {};
-  if (!s.heals) throw data_damage(why);
-  set_aside(s.directory, why, false, system_medium());
-  return words_for(s, why);
-}
-
-void open_stores_or_heal(const storage_settings& s, medium& on, storage& out) {
-  const auto request = s.directory / "resync";
-  if (!s.heals && on.exists(request))
-    throw storage_error(request.string() +
-                        ": this node is a quorum by itself, so it has no peer to copy from; delete that file");
+void open_stores_or_heal(const storage_settings& s, volume& on, storage& out) {
   if (!s.heals) return open_stores_warily(s, on, out);
-  const auto note = note_of(s.directory);
-  make_note_durable(note, on);
-  auto at = static_cast<step>(peek(note, static_cast<char>(step::moved), on));
+  const auto found = read_directory(s.directory, on);
+  const auto note = s.directory / repair_file;
+  if (step_of(found, step::none) != step::none) make_note_durable(note, on);
+  const auto at = step_of(found, step::moved);
   if (at == step::moving || at == step::dropping) finish_moving(s.directory, at == step::moving, on);
 
-  auto begin_anew = [&](const std::string& why) {
-    out.log.reset(), out.state.reset(), out.database.reset();
-    set_aside(s.directory, why, false, on);
-    open_stores(s, on, out);
-    out.healing = words_for(s, why);
+  bool is_repairing = at != step::none;
+  const auto begin_anew = [&](const std::string& why) {
+    out.log.reset();
+    out.state.reset();
+    out.database.reset();
+    out.healing = set_stores_aside(s.directory, why, {}, on);
+    is_repairing = true;
+    open_or_create_stores(s, on, out);
   };
-  const auto suspicion = peek(suspicion_of(s.directory), static_cast<char>(damage::suspected), on);
-  if (on.exists(request)) {
-    begin_anew(request.string() + ": the operator has asked for the data of the other nodes");
-    on.move(request, {});
-  } else if (suspicion == static_cast<char>(damage::beyond_mending)) {
+  const auto suspicion = found.suspicion.or_if_corrupt(static_cast<char>(damage::suspected));
+  if (suspicion == static_cast<char>(damage::beyond_mending) && out.healing.empty()) {
     begin_anew(s.directory.string() + ": corruption was detected before the restart");
   } else {
     try {
@@ -165,23 +138,22 @@ void open_stores_or_heal(const storage_settings& s, medium& on, storage& out) {
     }
   }
   if (suspicion == static_cast<char>(damage::suspected) && out.healing.empty())
-    write_note(suspicion_of(s.directory), looked_at, "", on);
+    write_note(s.directory / suspicion_file, looked_at, "", on);
   else if (suspicion != 0 && suspicion != looked_at)
-    on.move(suspicion_of(s.directory), {});
+    on.move(s.directory / suspicion_file, {});
 
-  if (peek(note, static_cast<char>(step::moved), on) == 0) return;
+  if (!is_repairing) return;
   out.lost = out.log->state().current_epoch == 0;
   if (!out.lost) on.move(note, {});
 }
 
-std::filesystem::path crash_note_of(const std::filesystem::path& directory) { return directory / "log" / "crashed"; }
+std::filesystem::path crash_note_of(const std::filesystem::path& directory) { return directory / crash_file; }
 
 void note_damage(const std::filesystem::path& directory, damage what, medium& on) {
   if (what == damage::none) return;
-  const auto file = suspicion_of(directory);
   // Where everything was looked at and nothing found, the next start would not find it either.
-  if (peek(file, looked_at, on) == looked_at) what = damage::beyond_mending;
-  write_note(file, static_cast<char>(what), "", on);
+  if (read_directory(directory, on).suspicion.or_if_corrupt(looked_at) == looked_at) what = damage::beyond_mending;
+  write_note(directory / suspicion_file, static_cast<char>(what), "", on);
 }
 
 }  // namespace troupe::persistence

@@ -19,14 +19,12 @@
 
 namespace troupe::persistence {
 
-/// check_identity; sets everything aside if nobody can tell whose it is.
-bool identify_or_heal(const storage_settings&, medium&);
-
-/// Sets everything aside if log or checkpoint are another node's, and says so; else empty.
-std::string heal_if_swapped(const storage_settings&);
+/// Moves both stores and these files to DIR/damaged, and returns the warning for the operator.
+std::string set_stores_aside(const std::filesystem::path& directory, const std::string& why,
+                             const std::vector<const char*>& more, medium&);
 
 /// open_stores, and what is told above. Fills in `lost`, `damaged` and `healing`.
-void open_stores_or_heal(const storage_settings&, medium&, storage&);
+void open_stores_or_heal(const storage_settings&, volume&, storage&);
 
 /// To be created by a node that dies of a signal.
 std::filesystem::path crash_note_of(const std::filesystem::path& directory);

@@ -10,10 +10,8 @@
 #include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/founding.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/known_ensemble_id.hpp"
-#include "persistence/directory/origin.hpp"
+#include "persistence/directory/directory_state.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -82,11 +80,12 @@ void survivors::opened::add_logged_epochs(survivor& about, zxid_t committed) con
 survivors::survivors(const std::vector<std::filesystem::path>& directories, const progress& told) {
   for (const auto& directory : directories) {
     if (!check_directory(directory)) fail_file(directory, "open", ENOENT);
-    refuse_unfinished(directory);
+    const auto found = read_directory(directory);
+    refuse_unfinished(found);
     std::error_code ignored;
     if (!std::filesystem::exists(directory / "log", ignored) && !std::filesystem::exists(directory / "state", ignored))
       throw storage_error(directory.string() + ": is not the data directory of a node; specify the node's data-dir");
-    require_known_level(directory);
+    found.require_known_level();
     add(directory, read_only_medium(), lock_for_reading(directory), part_of(told, list_.size(), directories.size()));
   }
 }
@@ -111,7 +110,8 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     }
   };
   about.owner = "an unknown node";
-  attempt([&] { about.owner = describe_owner(directory, on); });
+  const auto files = read_directory(directory, on);
+  attempt([&] { about.owner = files.owner_text(); });
   attempt([&] {
     auto state = std::make_unique<lmdb_state>(directory / "state", readers_map_size, on);
     about.epochs = state->load(told)->epochs();
@@ -131,16 +131,16 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     about.current_epoch = state.current_epoch;
     about.accepted_epoch = state.accepted_epoch;
     // What the only voter has logged is committed, so its observers may have the founding record.
-    const bool decides_alone = !on.exists(directory / origin_file);
-    about.history = history_of(directory, state.members, decides_alone ? INT64_MAX : about.checkpoint, on);
+    const bool decides_alone = !*files.origin;
+    about.history = files.history_of(state.members, decides_alone ? INT64_MAX : about.checkpoint);
     // Until the founding record, each node of an imported ensemble has another id.
-    if (decides_alone || about.history != read_history_file(directory, on)) about.ensemble_id = about.history.id;
+    if (decides_alone || about.history != *files.history) about.ensemble_id = about.history.id;
   });
   // A recovery also keeps a founding record that this node did not know to be committed.
   if (from.log && about.history.id == 0)
-    attempt([&] { about.history = history_of(directory, from.log->state().members, INT64_MAX, on); });
+    attempt([&] { about.history = files.history_of(from.log->state().members, INT64_MAX); });
   // A recovery from the checkpoint alone still descends from this ensemble, and so may use its backup repository.
-  if (about.history.id == 0) attempt([&] { about.history = history_without_log(directory, on); });
+  if (about.history.id == 0) attempt([&] { about.history = files.history_without_log(); });
   if (!from.log) return;
   attempt([&] {
     if (from.log->journal().id == 0) return;

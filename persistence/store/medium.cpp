@@ -1,16 +1,19 @@
 #include "persistence/store/medium.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <cerrno>
 #include <random>
 
+#include "base/clock.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/lmdb/lmdb_env.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/moving.hpp"
 #include "persistence/store/new_file.hpp"
+#include "persistence/store/volume.hpp"
 
 namespace troupe::persistence {
 
@@ -60,7 +63,16 @@ int flags_of(medium::mode m) {
   throw std::logic_error("medium: mode " + std::to_string(static_cast<int>(m)));
 }
 
-class the_system : public medium {
+/// DIR/lock is shared with commands that only read, so two replacements exclude each other at the directory itself.
+std::shared_ptr<void> lock_for_staging(const std::filesystem::path& directory) {
+  auto stopped = lock_for_reading(directory);
+  auto own = open_file(directory, O_RDONLY | O_DIRECTORY);
+  if (::flock(own.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    throw storage_error(directory.string() + ": another restore or recovery is in progress; wait until it has ended");
+  return std::make_shared<std::pair<std::shared_ptr<void>, unique_fd>>(std::move(stopped), std::move(own));
+}
+
+class the_system : public volume {
  public:
   std::unique_ptr<file> open(const std::filesystem::path& name, mode m) override {
     auto fd = open_file(name, flags_of(m), m == mode::read || m == mode::write);
@@ -96,13 +108,51 @@ class the_system : public medium {
     while (id == 0) id = std::uint64_t{random()} << 32 | random();
     return id;
   }
+
+  bool has_directory(const std::filesystem::path& name) const override { return check_directory(name); }
+  std::vector<std::string> list(const std::filesystem::path& directory) const override {
+    std::vector<std::string> names;
+    std::error_code failed;
+    for (std::filesystem::directory_iterator at(directory, failed), end; !failed && at != end; at.increment(failed))
+      names.push_back(at->path().filename());
+    if (failed) fail_file(directory, "read", failed.value());
+    return names;
+  }
+  bool is_empty_store(const std::filesystem::path& name) const override { return persistence::is_empty_store(name); }
+  std::uint64_t free_bytes(const std::filesystem::path& name) const override { return persistence::free_bytes(name); }
+  std::int64_t now_ms() const override { return system_clock_ms(); }
+  void make_directory(const std::filesystem::path& name) override { persistence::make_directory(name); }
+  void make_owned_directory(const std::filesystem::path& given) override {
+    const auto directory = (std::filesystem::absolute(given) / "").parent_path();
+    std::filesystem::path walked;
+    for (const auto& name : directory.parent_path()) {
+      walked /= name;
+      std::error_code reported_below;
+      if (std::filesystem::create_directory(walked, reported_below)) inherit_owner(walked, walked.parent_path());
+    }
+    make_directory(given);
+    // A new disk belongs to root too.
+    struct stat found {};
+    if (::stat(directory.c_str(), &found) == 0 && found.st_uid == 0) inherit_owner(directory, directory.parent_path());
+  }
+  void give_to_owner(const std::filesystem::path& made) override {
+    inherit_owner(made, made.parent_path());
+    if (!std::filesystem::is_directory(std::filesystem::symlink_status(made))) return;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(made))
+      inherit_owner(entry.path(), made.parent_path());
+  }
+  std::shared_ptr<void> lock(const std::filesystem::path& directory, lock_kind kind) override {
+    return kind == lock_kind::exclusive ? lock_directory(directory) : lock_for_staging(directory);
+  }
 };
 
 }  // namespace
 
-medium& system_medium() {
-  static the_system m;
-  return m;
+volume& system_volume() {
+  static the_system one;
+  return one;
 }
+
+medium& system_medium() { return system_volume(); }
 
 }  // namespace troupe::persistence

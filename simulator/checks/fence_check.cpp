@@ -4,7 +4,7 @@
 
 #include "cluster/status/ensemble_status.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "simulator/checks/clone_check.hpp"
 
 namespace troupe::sim {
@@ -32,8 +32,8 @@ void clone_check::recover_one_member() {
   if (is_drill) {
     const auto directory = small_storage(id).directory;
     auto& files = survivor.on_disk.medium();
-    persistence::write_mark(directory, std::string(backup::drill_prefix) + persistence::read_mark(directory, files),
-                            files);
+    persistence::write_mark(
+        directory, std::string(backup::drill_prefix) + *persistence::read_directory(directory, files).mark, files);
   }
   const auto all = std::exchange(members_, {id});
   require_service("a recovery");

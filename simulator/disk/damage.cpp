@@ -27,8 +27,9 @@ std::string spoil(disk::state& d, rot_kind kind, std::size_t place, std::string&
   return bytes == before ? std::string() : "byte " + std::to_string(from) + ": sector zeroed";
 }
 
-std::string rot_file(disk::state& d, const std::string& name, rot_kind kind) {
-  auto found = d.content.files.find(name);
+std::string rot_file(disk::state& d, const std::string& path, rot_kind kind) {
+  const auto name = std::filesystem::path(path).filename().string();
+  auto found = d.content.files.find(path);
   if (kind == rot_kind::lose_row || kind == rot_kind::old_row) throw std::logic_error("sim: a file has no rows");
   if (found == d.content.files.end() || !found->second.content.durable_name()) return {};
   auto& file = found->second.content;
@@ -115,7 +116,7 @@ std::string disk::rot(rot_place place, rot_kind kind) {
   std::string hit;
   switch (place) {
     case rot_place::journal:
-      hit = rot_file(d, "journal", kind);
+      hit = rot_file(d, "log/journal", kind);
       break;
     case rot_place::log_record:
       hit = rot_tables(d, "log", 0, 1, kind);
@@ -127,7 +128,7 @@ std::string disk::rot(rot_place place, rot_kind kind) {
       hit = rot_tables(d, "state", 0, 5, kind);
       break;
     case rot_place::high_water:
-      hit = rot_file(d, "high-water", kind);
+      hit = rot_file(d, "log/high-water", kind);
       break;
     case rot_place::identity:
       hit = rot_file(d, "identity", kind);
@@ -139,11 +140,13 @@ std::string disk::rot(rot_place place, rot_kind kind) {
 }
 
 std::string disk::rot_any_file() {
-  const auto& files = state_->content.files;
+  std::vector<std::string> files;
+  for (const auto& [path, file] : state_->content.files)
+    if (!is_set_aside(path)) files.push_back(path);
   if (files.empty()) return {};
-  const auto victim = std::next(files.begin(), static_cast<std::ptrdiff_t>(state_->below(files.size())));
+  const auto& victim = files[state_->below(files.size())];
   state_->durable = {};
-  return rot_file(*state_, victim->first, static_cast<rot_kind>(state_->below(3)));
+  return rot_file(*state_, victim, static_cast<rot_kind>(state_->below(3)));
 }
 
 std::string disk::rot_record(zxid_t zxid) {
@@ -182,10 +185,9 @@ std::shared_ptr<const disk::image> disk::backup() const {
   auto out = std::make_shared<image>();
   for (auto& [name, f] : state_->content.files) {
     if (!f.content.durable_name()) continue;
-    auto& to = out->content.files[name];
-    to.directory = f.directory;
-    to.content.replace(f.content.durable());
+    out->content.files[name].content.replace(f.content.durable());
   }
+  out->content.directories = state_->content.directories;
   out->content.tables = state_->content.tables;
   for (auto& [name, t] : out->content.tables)
     if (t.writing) t.rollback(), t.writing = false;
@@ -206,7 +208,15 @@ std::shared_ptr<const disk::image> disk::live_snapshot() const {
   return out;
 }
 
-std::shared_ptr<const disk::image> disk::set_aside() const { return state_->content.set_aside; }
+std::shared_ptr<const disk::image> disk::set_aside() const {
+  constexpr std::string_view folder = "damaged/";
+  auto out = std::make_shared<image>();
+  for (const auto& [path, file] : state_->content.files)
+    if (path.starts_with(folder)) out->content.files[path.substr(folder.size())] = file;
+  for (const auto& [path, tables] : state_->content.tables)
+    if (path.starts_with(folder)) out->content.tables[path.substr(folder.size())] = tables;
+  return out;
+}
 
 void disk::roll_back(const std::shared_ptr<const image>& to) {
   state_->require_unused("it is rolled back");

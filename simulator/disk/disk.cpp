@@ -1,8 +1,5 @@
 #include "simulator/disk/disk.hpp"
 
-#include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/origin.hpp"
-#include "persistence/repair/healing.hpp"
 #include "simulator/disk/disk_state.hpp"
 
 namespace troupe::sim {
@@ -49,8 +46,8 @@ void disk::state::require_unused(const char* what) const {
 
 std::uint64_t disk::state::used() const {
   std::uint64_t n = temporary_bytes;
-  for (auto& [name, f] : content.files) n += f.content.size();
-  for (auto& [name, t] : content.tables) n += t.file_bytes();
+  for (auto& [name, f] : content.files) n += is_set_aside(name) ? 0 : f.content.size();
+  for (auto& [name, t] : content.tables) n += is_set_aside(name) ? 0 : t.file_bytes();
   return n;
 }
 
@@ -91,7 +88,7 @@ std::uint64_t disk::errors() const {
   return sum;
 }
 
-persistence::medium& disk::medium() { return *state_->medium; }
+persistence::volume& disk::medium() { return *state_->medium; }
 
 persistence::storage_settings small_storage(node_id self) {
   persistence::storage_settings s;
@@ -109,25 +106,7 @@ persistence::storage_settings shrunk(persistence::storage_settings s) {
 }
 
 persistence::storage open_storage(disk& d, const persistence::storage_settings& s) {
-  auto& state = *d.state_;
-  auto& medium = *state.medium;
-  if (state.in_use) throw persistence::storage_error(s.directory.string() + ": in use by another simulated node");
-  persistence::storage out;
-  state.in_use = true, state.down = false;
-  out.lock = std::shared_ptr<void>(&state, [&state, mine = state.incarnation](void*) {
-    if (state.incarnation == mine) state.in_use = false;
-  });
-  const bool has_data = persistence::identify_or_heal(s, medium);
-  out.warning = persistence::check_free_space(s.directory, state.free(), s.min_free_bytes, has_data);
-  if (!has_data) persistence::write_identity(s.directory, s.ensemble, s.self, medium);
-  persistence::refuse_lone_voter(s.directory, s.decides_alone, medium);
-  // Where the real one makes a directory for each, and syncs the one that it stands in.
-  for (auto part : {"log", "state"})
-    if (!medium.exists(s.directory / part / "data.mdb")) medium.sync_directory(s.directory);
-  persistence::open_stores_or_heal(s, medium, out);
-  persistence::look_for_copy(s, medium, out);
-  persistence::load_commit_point(s, medium, out);
-  return out;
+  return persistence::open_storage(s, d.medium());
 }
 
 }  // namespace troupe::sim

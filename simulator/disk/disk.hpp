@@ -130,7 +130,7 @@ class disk {
   void restore(const std::shared_ptr<const image>&);    ///< as new files
   std::shared_ptr<const image> snapshot() const;        ///< the disk as it is, while no node uses it
   std::shared_ptr<const image> live_snapshot() const;   ///< what kill -9 would leave
-  std::shared_ptr<const image> set_aside() const;       ///< DIR/damaged, or null
+  std::shared_ptr<const image> set_aside() const;       ///< DIR/damaged
   void roll_back(const std::shared_ptr<const image>&);  ///< the very same files
 
   // ---- for who watches
@@ -141,21 +141,19 @@ class disk {
   const durable_image& durable() const;
 
   /// For what is tested by itself. open_storage is what nodes use.
-  persistence::medium& medium();
+  persistence::volume& medium();
 
  private:
-  friend persistence::storage open_storage(disk&, const persistence::storage_settings&);
   std::unique_ptr<state> state_;
 };
 
 /// Settings of a simulated node: a journal of 64 KiB and at most 32 KiB that wait for LMDB, so that both are used up
-/// often; no watermark, no ballast. The directory is only a name in messages.
+/// often; no watermark, no ballast. The first part of any path stands for the root of the disk.
 persistence::storage_settings small_storage(node_id self);
 /// The same sizes for the settings of a real node.
 persistence::storage_settings shrunk(persistence::storage_settings);
 
-/// As persistence::open_storage: identity, watermark, journal, LMDB, interrupted install, consistency, checkpoint.
-/// Refused while the disk is in use.
+/// persistence::open_storage on this disk. Refused while the disk is in use.
 persistence::storage open_storage(disk&, const persistence::storage_settings&);
 
 }  // namespace troupe::sim

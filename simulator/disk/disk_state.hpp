@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <variant>
 
 #include "simulator/disk/disk.hpp"
 #include "simulator/disk/sim_file.hpp"
@@ -12,17 +13,21 @@
 namespace troupe::sim {
 
 struct named_file {
-  std::filesystem::path directory;
   sim_file content;
   std::uint64_t birth = 0;
 };
 
-/// Files by their name, tables by their directory's ("log", "state"): a disk has one node's data directory.
+/// A disk has one node's data directory. Everything is kept by its path in there: "log/journal", and "log" for tables.
 struct disk_content {
   std::map<std::string, named_file> files;
   std::map<std::string, sim_tables> tables;
-  std::shared_ptr<const disk::image> set_aside;  ///< DIR/damaged, which takes no space here
+  std::map<std::string, std::monostate> directories;  ///< that were made as such, and so exist while they are empty
 };
+
+/// What a node has set aside takes no space here, and does not rot.
+inline bool is_set_aside(const std::string& path) {
+  return path.starts_with("damaged/") || path.starts_with("before-");
+}
 
 struct disk::image {
   disk_content content;
@@ -58,7 +63,7 @@ struct disk::state {
 
   disk::draw chance;
   disk_content content;
-  std::unique_ptr<persistence::medium> medium;
+  std::unique_ptr<persistence::volume> medium;
   std::uint64_t incarnation = 1;  ///< of the node: a crash begins another one
   bool down = false, in_use = false;
   sim::crash down_by = sim::crash::process;
@@ -76,6 +81,6 @@ struct disk::state {
   durable_image durable;
 };
 
-std::unique_ptr<persistence::medium> make_medium(disk::state&);
+std::unique_ptr<persistence::volume> make_medium(disk::state&);
 
 }  // namespace troupe::sim

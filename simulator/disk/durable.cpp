@@ -80,7 +80,7 @@ const durable_image& disk::durable() const {
     out.id_ = id, out.covered_ = out.sequence_ = covered, out.position_ = start;
     out.journal_.clear();
   }
-  if (auto f = c.files.find("journal"); id != 0 && f != c.files.end() && f->second.content.durable_name()) {
+  if (auto f = c.files.find("log/journal"); id != 0 && f != c.files.end() && f->second.content.durable_name()) {
     auto& file = f->second.content;
     for (;;) {
       auto block = intact_block(file, out.position_, id, out.sequence_ + 1);

@@ -2,6 +2,7 @@
 // throws instead of touching the disk, so that what the dead node's destructors do has no effect.
 #include <algorithm>
 #include <cerrno>
+#include <set>
 
 #include "persistence/store/file_io.hpp"
 #include "simulator/disk/disk_state.hpp"
@@ -12,6 +13,32 @@ namespace {
 
 using persistence::fail_file;
 using state = disk::state;
+using path = std::filesystem::path;
+
+/// The path without its first part, which stands for the root of the disk.
+std::string key_of(const path& name) {
+  const auto slash = name.native().find('/');
+  return slash == std::string::npos ? "" : name.native().substr(slash + 1);
+}
+
+bool is_within(const std::string& key, const std::string& directory) {
+  return directory.empty() ||
+         (key.starts_with(directory) && (key.size() == directory.size() || key[directory.size()] == '/'));
+}
+
+/// Open files stay valid. An empty `to` removes the entries.
+template <class Entries>
+void rename_within(Entries& entries, const std::string& from, const std::string& to) {
+  Entries renamed;
+  for (auto at = entries.begin(); at != entries.end();) {
+    const auto one = at++;
+    if (!is_within(one->first, from)) continue;
+    auto entry = entries.extract(one);
+    entry.key() = to + entry.key().substr(from.size());
+    if (!to.empty()) renamed.insert(std::move(entry));
+  }
+  entries.merge(renamed);
+}
 
 class open_file : public persistence::file {
  public:
@@ -181,7 +208,7 @@ class txn : public persistence::table_txn {
 class store : public persistence::table_store {
  public:
   store(state& d, const std::filesystem::path& directory, std::size_t tables)
-      : disk_(d), file_(directory / "data.mdb"), tables_(d.content.tables[directory.filename().string()]) {
+      : disk_(d), file_(directory / "data.mdb"), tables_(d.content.tables[key_of(directory)]) {
     if (!tables_.exists()) {
       for (auto part : {state::op::write, state::op::sync, state::op::synced_write, state::op::sync}) {
         auto v = d.next(part);
@@ -225,70 +252,114 @@ class store : public persistence::table_store {
   std::uint64_t incarnation_ = disk_.incarnation;
 };
 
-class disk_medium : public persistence::medium {
+class disk_medium : public persistence::volume {
  public:
   explicit disk_medium(state& d) : disk_(d) {}
 
-  std::unique_ptr<persistence::file> open(const std::filesystem::path& name, mode m) override {
-    auto key = name.filename().string();
+  std::unique_ptr<persistence::file> open(const path& name, mode m) override {
+    const auto key = key_of(name);
     auto at = disk_.content.files.find(key);
     if (at == disk_.content.files.end()) {
       if (m == mode::read || m == mode::write) return nullptr;
-      at = disk_.content.files.emplace(key, named_file{name.parent_path(), {}, ++disk_.births}).first;
+      at = disk_.content.files.emplace(key, named_file{{}, ++disk_.births}).first;
     } else if (m == mode::truncate) {
       at->second.content.truncate();
     }
     return std::make_unique<open_file>(disk_, at->second.content, name);
   }
 
-  bool exists(const std::filesystem::path& name) const override {
-    auto& c = disk_.content;
-    if (name.filename() != "data.mdb") return c.files.contains(name.filename().string());
-    auto t = c.tables.find(name.parent_path().filename().string());
+  bool exists(const path& name) const override {
+    const auto& c = disk_.content;
+    if (!name.native().ends_with("/data.mdb")) return c.files.contains(key_of(name)) || has_directory(name);
+    const auto t = c.tables.find(key_of(name.parent_path()));
     return t != c.tables.end() && t->second.exists();
   }
 
-  std::uint64_t birth(const std::filesystem::path& name) const override {
-    const auto at = disk_.content.files.find(name.filename().string());
+  bool has_directory(const path& name) const override {
+    const auto key = key_of(name);
+    const auto& c = disk_.content;
+    const auto has_below = [&](const auto& entries) {
+      const auto next = entries.lower_bound(key + '/');
+      return next != entries.end() && is_within(next->first, key);
+    };
+    return key.empty() || c.directories.contains(key) || c.tables.contains(key) || has_below(c.files) ||
+           has_below(c.tables);
+  }
+
+  std::vector<std::string> list(const path& directory) const override {
+    const auto parent = key_of(directory);
+    std::set<std::string> names;
+    const auto add = [&](const auto& entries) {
+      for (const auto& [key, entry] : entries) {
+        if (key == parent || !is_within(key, parent)) continue;
+        const auto rest = key.substr(parent.empty() ? 0 : parent.size() + 1);
+        names.insert(rest.substr(0, rest.find('/')));
+      }
+    };
+    add(disk_.content.files);
+    add(disk_.content.tables);
+    add(disk_.content.directories);
+    if (exists(directory / "data.mdb")) names.insert("data.mdb");
+    return {names.begin(), names.end()};
+  }
+
+  bool is_empty_store(const path& name) const override { return list(name).empty(); }
+  std::uint64_t free_bytes(const path&) const override { return disk_.free(); }
+  /// Only the order of the folders matters.
+  std::int64_t now_ms() const override { return static_cast<std::int64_t>(disk_.operations); }
+
+  std::uint64_t birth(const path& name) const override {
+    const auto at = disk_.content.files.find(key_of(name));
     return at == disk_.content.files.end() ? 0 : at->second.birth;
   }
 
-  void sync_directory(const std::filesystem::path& directory) override {
+  void make_directory(const path& name) override {
+    if (has_directory(name)) return;
+    disk_.content.directories[key_of(name)];
+    sync_directory(name.parent_path());
+  }
+  void make_owned_directory(const path& name) override { make_directory(name); }
+  void give_to_owner(const path&) override {}
+
+  std::shared_ptr<void> lock(const path& directory, lock_kind) override {
+    if (disk_.in_use) throw persistence::storage_error(directory.string() + ": in use by another simulated node");
+    disk_.in_use = true;
+    disk_.down = false;
+    return {&disk_, [&d = disk_, mine = disk_.incarnation](void*) {
+              if (d.incarnation == mine) d.in_use = false;
+            }};
+  }
+
+  void sync_directory(const path& directory) override {
     auto v = disk_.next(state::op::sync);
     if (v.crash) disk_.crash_now();
     if (v.error) fail_file(directory, "sync", v.error);
-    for (auto& [key, f] : disk_.content.files)
-      if (f.directory == directory) f.content.sync_name();
+    sync_names_in(directory);
   }
 
-  /// What is moved away is gone from here, but disk::set_aside shows DIR/damaged.
-  void move(const std::filesystem::path& from, const std::filesystem::path& to) override {
+  /// A crash comes before it, after the removal of what had the new name, or after the rename.
+  void move(const path& from, const path& to) override {
+    if (disk_.down && std::current_exception()) throw crashed();  // A process that has died does not clean up.
+    if (!exists(from)) return;
     auto v = disk_.next(state::op::sync);
     if (v.crash && disk_.coin()) disk_.crash_now();
     if (v.error) fail_file(from, "move away", v.error);
-    auto& c = disk_.content;
-    auto below = [&](auto& f) { return f.second.directory == from || f.second.directory / f.first == from; };
-    if (from.filename() == "damaged") c.set_aside.reset();
-    if (to.parent_path().filename() == "damaged") {
-      auto aside = std::make_shared<disk::image>(c.set_aside ? *c.set_aside : disk::image{});
-      for (const auto& file : c.files)
-        if (below(file)) aside->content.files[file.first] = file.second;
-      if (const auto tables = c.tables.find(from.filename().string()); tables != c.tables.end())
-        aside->content.tables[tables->first] = tables->second;
-      c.set_aside = std::move(aside);
+    if (!to.empty()) {
+      rename(key_of(to), "");
+      if (v.crash && disk_.coin()) disk_.crash_now();
     }
-    std::erase_if(c.files, below);
-    c.tables.erase(from.filename().string());
-    disk_.durable = {};
+    rename(key_of(from), key_of(to));
+    sync_names_in(from.parent_path());
+    if (!to.empty()) sync_names_in(to.parent_path());
     if (v.crash) disk_.crash_now();
   }
 
-  void replace(const std::filesystem::path& name, std::string_view content) override {
+  void replace(const path& name, std::string_view content) override {
     const auto verdict = disk_.next(state::op::synced_write);
     if (verdict.crash && disk_.coin()) disk_.crash_now();
     if (verdict.error) fail_file(name, "write", verdict.error);
-    auto& file = disk_.content.files[name.filename().string()];
-    file = {name.parent_path(), {}, ++disk_.births};
+    auto& file = disk_.content.files[key_of(name)];
+    file = {{}, ++disk_.births};
     file.content.replace(std::string(content));
     if (verdict.crash) disk_.crash_now();
   }
@@ -305,11 +376,26 @@ class disk_medium : public persistence::medium {
   }
 
  private:
+  void rename(const std::string& from, const std::string& to) {
+    rename_within(disk_.content.files, from, to);
+    rename_within(disk_.content.tables, from, to);
+    rename_within(disk_.content.directories, from, to);
+    disk_.durable = {};
+  }
+
+  void sync_names_in(const path& directory) {
+    const auto parent = key_of(directory);
+    for (auto& [key, file] : disk_.content.files) {
+      const auto slash = key.rfind('/');
+      if (key.compare(0, slash == std::string::npos ? 0 : slash, parent) == 0) file.content.sync_name();
+    }
+  }
+
   state& disk_;
 };
 
 }  // namespace
 
-std::unique_ptr<persistence::medium> make_medium(disk::state& d) { return std::make_unique<disk_medium>(d); }
+std::unique_ptr<persistence::volume> make_medium(disk::state& d) { return std::make_unique<disk_medium>(d); }
 
 }  // namespace troupe::sim

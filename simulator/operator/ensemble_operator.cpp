@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "cluster/zab/discovery_quorum.hpp"
-#include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/known_members.hpp"
-#include "persistence/directory/older_copies.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::sim {
 
@@ -252,7 +250,7 @@ bool ensemble_operator::has_data(node_id id) {
 }
 
 bool ensemble_operator::knows_members(node_id id) {
-  return persistence::read_known_members(directory_of(id), nodes_.at(id).on_disk.medium()).has_value();
+  return persistence::read_directory(directory_of(id), nodes_.at(id).on_disk.medium()).members->has_value();
 }
 
 /// Those of the leader, or else of the node with the newest history, which wins every election.
@@ -264,7 +262,7 @@ zab::membership ensemble_operator::newest_members() {
 
 bool ensemble_operator::may_have_forgotten(node_id id) {
   auto& n = nodes_.at(id);
-  if (!has_data(id) || persistence::is_copy(directory_of(id), n.on_disk.medium())) return true;
+  if (!has_data(id) || *persistence::read_directory(directory_of(id), n.on_disk.medium()).is_copy) return true;
   const auto& best = nodes_.at(best_survivor(nodes_.ids()));
   return best.up && !best.zab->is_bound({id, n.instance});
 }
@@ -380,7 +378,7 @@ void ensemble_operator::mark_new(node_id id) {
 void ensemble_operator::avoid_second_ensemble() {
   if (calm_) return;
   const auto is_new = [&](node_id id) {
-    return persistence::is_marked_new(directory_of(id), nodes_.at(id).on_disk.medium());
+    return persistence::read_directory(directory_of(id), nodes_.at(id).on_disk.medium()).is_new;
   };
   for (auto id : installed_) {
     auto& n = nodes_.at(id);

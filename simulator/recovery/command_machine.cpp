@@ -1,7 +1,6 @@
 #include "simulator/recovery/command_machine.hpp"
-
-#include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/founded_files.hpp"
+#include "persistence/directory/founding.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::sim {
 
@@ -11,10 +10,13 @@ namespace {
 class reading_medium final : public persistence::medium {
  public:
   using path = std::filesystem::path;
-  explicit reading_medium(disk& device) : below_(persistence::only_read(device.medium())) {}
+  reading_medium(disk& device, path mounted_at)
+      : below_(persistence::only_read(device.medium())), mounted_at_(std::move(mounted_at)) {}
 
-  std::unique_ptr<persistence::file> open(const path& name, mode how) override { return below_->open(name, how); }
-  bool exists(const path& name) const override { return below_->exists(name); }
+  std::unique_ptr<persistence::file> open(const path& name, mode how) override {
+    return below_->open(on_disk(name), how);
+  }
+  bool exists(const path& name) const override { return below_->exists(on_disk(name)); }
   void sync_directory(const path&) override {}
   void move(const path&, const path&) override {}
   void replace(const path&, std::string_view) override {}
@@ -22,11 +24,15 @@ class reading_medium final : public persistence::medium {
   std::unique_ptr<persistence::table_store> open_tables(const path& directory, std::size_t map_size_bytes,
                                                         const std::vector<const char*>& tables) override {
     if (!exists(directory / "data.mdb")) throw persistence::storage_error(directory.string() + ": has no data.mdb");
-    return below_->open_tables(directory, map_size_bytes, tables);
+    return below_->open_tables(on_disk(directory), map_size_bytes, tables);
   }
 
  private:
+  /// The first part of a path stands for the root of a disk.
+  path on_disk(const path& name) const { return *mounted_at_.begin() / name.lexically_relative(mounted_at_); }
+
   std::unique_ptr<persistence::medium> below_;
+  path mounted_at_;
 };
 
 }  // namespace
@@ -36,7 +42,7 @@ command_machine::command_machine(world& w, std::uint64_t seed) : world_(w), chan
 std::unique_ptr<disk> command_machine::new_disk() { return std::make_unique<disk>(random_stream(chance_(), "disk")); }
 
 void command_machine::mount(const path& data, disk& device) {
-  mounted_[data] = {&device, std::make_unique<reading_medium>(device)};
+  mounted_[data] = {&device, std::make_unique<reading_medium>(device, data)};
 }
 
 disk& command_machine::mount_copy(const path& data, const std::shared_ptr<const disk::image>& files) {
@@ -89,7 +95,7 @@ std::unique_ptr<persistence::survivors> command_machine::open_survivors(const st
 command_machine::path command_machine::create(const backup::new_directory& to, const backup::checkpoint_writer& fill) {
   const auto settings = small_storage(owners_.at(to.path));
   auto device = is_staged_ ? std::move(created_.at(settings.self)) : new_disk();
-  persistence::write_founded_files(settings, device->medium(), to.epoch, fill, to.among_others, to.accepted_epoch);
+  persistence::write_founded_files({settings, to.epoch, to.among_others, to.accepted_epoch}, fill, device->medium());
   persistence::write_identity(to.path, settings.ensemble, settings.self, device->medium());
   created_[settings.self] = std::move(device);
   return {};

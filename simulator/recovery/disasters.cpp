@@ -14,9 +14,9 @@ namespace troupe::sim {
 /// Returns why the node refuses its files or repairs them; empty if it does neither.
 std::string recovery_operator::start_on(node_id id, disk& device) try {
   const auto file = nodes_.config_of(id);
-  const auto config = actors::with_known_members(file, device.medium());
-  const auto opened = open_storage(device, shrunk(actors::storage_of(config)));
-  actors::links_of(file, config, opened, device.medium());
+  const auto plan = actors::plan_start(file, persistence::read_directory(file.data_dir, device.medium()));
+  const auto opened = open_storage(device, shrunk(plan.storage));
+  actors::links_of(file, plan.config, opened, device.medium());
   return opened.healing;
 } catch (const persistence::storage_error& e) {
   return e.what();

@@ -63,8 +63,9 @@ void forked_ensemble::play() {
 
 /// The original ensemble has often used the same epoch.
 void forked_ensemble::lead_next_epoch() {
-  const auto config = actors::with_known_members(nodes_.config_of(snapshot_.id), disk_.medium());
-  const auto opened = open_storage(disk_, shrunk(actors::storage_of(config)));
+  const auto file = nodes_.config_of(snapshot_.id);
+  const auto plan = actors::plan_start(file, persistence::read_directory(file.data_dir, disk_.medium()));
+  const auto opened = open_storage(disk_, shrunk(plan.storage));
   const auto epoch = opened.log->state().accepted_epoch + chance_.between<epoch_t>(1, 2);
   const auto id = static_cast<epoch_id>(chance_() | 1);
   log_records records(chance_.between<std::size_t>(1, 30));

@@ -138,7 +138,7 @@ class Healing(harness.EnsembleTest):
         return said
 
     def reached(self, node):
-        """What a node has heard of each voter: persistence/directory/older_copies.hpp."""
+        """What a node has heard of each voter: persistence/directory/small_files.hpp."""
         try:
             with open(os.path.join(self.ensemble.path(node, "data"), "log", "reached"), "rb") as f:
                 content = f.read()

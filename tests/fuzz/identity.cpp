@@ -1,11 +1,11 @@
-/// What a data directory says of whose it is (persistence/directory/data_directory, in a file of two slots). Whatever stands there,
+/// What a data directory says of whose it is (persistence/directory/directory_state, in a file of two slots). Whatever stands there,
 /// a node finds that it is its own, that there is none yet, or a storage_error that says what to do; and what a node
 /// writes it knows again.
 ///
 /// The input: modes; what each slot holds, with the right checksum; or the file as it is.
 
 #include "base/crc32c.hpp"
-#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_medium.hpp"
 
@@ -47,7 +47,9 @@ void fuzz_one(std::string_view bytes) {
     }
   }
   try {
-    if (check_identity(directory, ensemble, self, disk)) return;
+    const auto found = read_directory(directory, disk);
+    found.require_owner(self, ensemble);
+    if (*found.owner && found.has_data()) return;
     FUZZ_CHECK(!(modes & 0x20));  // data of nobody are refused
     write_identity(directory, ensemble, self, disk);
   } catch (const storage_error& e) {
@@ -55,7 +57,7 @@ void fuzz_one(std::string_view bytes) {
     return;
   }
   disk.files[directory / "log" / "data.mdb"];  // it is known for good as soon as there is data beside it
-  FUZZ_CHECK(check_identity(directory, ensemble, self, disk));
+  FUZZ_CHECK(read_directory(directory, disk).owner->value().is(self, ensemble));
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 
 #include "cluster/tree/compact_row.hpp"
 #include "fixture.hpp"
-#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/repair/survivors.hpp"
 
@@ -31,10 +31,10 @@ TEST_CASE("a founded directory becomes a node's, and tells its level to releases
     scratch dir;
     const auto settings = small_directory(dir.path / "d");
     found_at_level(settings.directory, level);
-    CHECK(marked_level(settings.directory) == (level < tree::compact_rows_since ? 0 : level));
-    CHECK(describe_owner(settings.directory) == "an unassigned node");
+    CHECK(read_directory(settings.directory).owner->value().level == (level < tree::compact_rows_since ? 0 : level));
+    CHECK(read_directory(settings.directory).owner_text() == "an unassigned node");
     CHECK(open_storage(settings).database->level() == level);
-    CHECK_FALSE(belongs_to_nobody(settings.directory));
+    CHECK_FALSE(read_directory(settings.directory).is_unassigned());
   }
 }
 

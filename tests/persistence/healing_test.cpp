@@ -1,7 +1,7 @@
 #include "persistence/repair/healing.hpp"
 
 #include "fixture.hpp"
-#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/repair/survivors.hpp"
 
 using namespace troupe;

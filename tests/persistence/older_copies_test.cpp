@@ -1,9 +1,7 @@
-#include "persistence/directory/older_copies.hpp"
-
 #include <fstream>
 
 #include "fixture.hpp"
-#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/directory/storage.hpp"
 
 using namespace troupe;
@@ -84,7 +82,7 @@ TEST_CASE("how far the voters have come is kept for the next start, and says not
     flipped[at] ^= 1;
     for (const auto& damaged : {flipped, whole.substr(0, at)}) {
       std::ofstream(name, std::ios::binary) << damaged;
-      CHECK(read_reached(place.path).empty());
+      CHECK(read_directory(place.path).reached->empty());
     }
   }
 }

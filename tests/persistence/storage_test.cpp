@@ -8,6 +8,7 @@
 #include "fixture.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/store/slot_file.hpp"
 
 using namespace troupe;

@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "persistence/directory/founding.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::migration {

@@ -4,6 +4,7 @@
 
 #include "actors/mirror/protocol/recopy.hpp"
 #include "persistence/directory/set_aside.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::mirror {
 
@@ -13,14 +14,11 @@ class recopy_directory final : public recopy_disk {
  public:
   explicit recopy_directory(std::filesystem::path directory) : directory_(std::move(directory)) {}
 
-  std::filesystem::path request_path() const override { return directory_ / "recopy"; }
+  std::filesystem::path request_path() const override { return directory_ / persistence::recopy_file; }
 
   std::optional<mirror::note> note() override { return mirror::read_note(directory_, persistence::system_medium()); }
 
-  bool has_request() override {
-    std::error_code unreadable;  // Opening the storage reports that, with the remedy.
-    return std::filesystem::exists(request_path(), unreadable);
-  }
+  bool has_request() override { return persistence::read_directory(directory_).wants_recopy; }
 
   void create_request() override {
     if (!std::ofstream(request_path()))

@@ -6,16 +6,13 @@
 
 #include "base/hex.hpp"
 #include "base/text.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::mirror {
 
 namespace {
 
-constexpr auto note_file = "mirror";
-constexpr auto source_file = "mirror-source";
-constexpr std::size_t max_source_bytes = 64 << 10;
-constexpr std::size_t max_note_bytes = 128;
 constexpr std::array<std::string_view, 4> cut_over_names{"none", "sealed", "guided", "joined"};
 
 std::string text_of(const note& now) {
@@ -30,16 +27,15 @@ std::string source_text_of(const note& now) {
   return text + "\n";
 }
 
-void read_source(const std::filesystem::path& name, persistence::medium& on, note& into) {
-  const auto file = on.open(name, persistence::medium::mode::read);
-  if (!file) return;
-  const auto text = file->read_at(max_source_bytes, 0);
+void read_source(const persistence::directory_state& files, note& into) {
+  if (!*files.mirror_source) return;
+  const auto& text = **files.mirror_source;
   std::istringstream in(text);
   std::string key;
   in >> key >> into.seal_id >> key;
   for (std::string address; in >> address;) into.source.push_back(address);
   if (source_text_of(into) != text)
-    throw persistence::storage_error(name.string() +
+    throw persistence::storage_error((files.path / persistence::mirror_source_file).string() +
                                      ": is corrupt, so this node cannot tell which ZooKeeper its data comes from; "
                                      "check the key `mirror`, then delete this file");
 }
@@ -54,15 +50,15 @@ void require_same_source(const std::filesystem::path& directory, const note& fou
   throw persistence::storage_error(directory.string() + ": holds the data of the ZooKeeper at " + source +
                                    ", but `mirror` has none of these addresses. To mirror another ZooKeeper, " +
                                    remedy + ". If only its addresses have changed, delete " +
-                                   (directory / source_file).string());
+                                   (directory / persistence::mirror_source_file).string());
 }
 
 }  // namespace
 
 std::optional<note> read_note(const std::filesystem::path& directory, persistence::medium& on) {
-  const auto file = on.open(directory / note_file, persistence::medium::mode::read);
-  if (!file) return {};
-  const auto text = file->read_at(max_note_bytes, 0);
+  const auto files = persistence::read_directory(directory, on);
+  if (!*files.mirror) return {};
+  const auto& text = **files.mirror;
   std::istringstream in(text);
   std::string key;
   std::string seal;
@@ -72,19 +68,20 @@ std::optional<note> read_note(const std::filesystem::path& directory, persistenc
   const auto index = static_cast<std::size_t>(std::ranges::find(cut_over_names, how) - cut_over_names.begin());
   note found{parse_hex(seal).value_or(0), static_cast<cut_over>(index % cut_over_names.size()), taken_over == "yes"};
   if (text_of(found) != text)
-    throw persistence::storage_error((directory / note_file).string() +
+    throw persistence::storage_error((directory / persistence::mirror_file).string() +
                                      ": is corrupt, so this node cannot tell whether it has taken over from ZooKeeper; "
                                      "start it with an empty data directory");
-  read_source(directory / source_file, on, found);
+  read_source(files, found);
   return found;
 }
 
 void write_note(const std::filesystem::path& directory, const note& now, persistence::medium& on) {
   // Clients' writes wait for the notes of a cut-over, which leave the source as it is.
   note stored;
-  read_source(directory / source_file, on, stored);
-  if (source_text_of(stored) != source_text_of(now)) on.replace(directory / source_file, source_text_of(now));
-  on.replace(directory / note_file, text_of(now));
+  read_source(persistence::read_directory(directory, on), stored);
+  if (source_text_of(stored) != source_text_of(now))
+    on.replace(directory / persistence::mirror_source_file, source_text_of(now));
+  on.replace(directory / persistence::mirror_file, text_of(now));
 }
 
 std::optional<note> note_at_start(const std::filesystem::path& directory, std::optional<note> found,

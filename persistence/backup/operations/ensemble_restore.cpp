@@ -7,7 +7,7 @@
 #include "persistence/backup/operations/unarchived_log.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"
 
 namespace troupe::backup {
@@ -83,8 +83,7 @@ std::size_t count_ephemerals(const tree::database& restored) {
 /// Nothing if the directory has no data of a node.
 std::optional<replaced_data> inspect_replaced(environment& env, const std::filesystem::path& directory) try {
   const auto& files = env.medium_of(directory);
-  if (!files.exists(directory / "log" / "data.mdb") && !files.exists(directory / "state" / "data.mdb"))
-    return std::nullopt;
+  if (!persistence::read_directory(directory, files).has_data()) return std::nullopt;
   return replaced_data{directory, node_log(env.open_node(directory)).last()};
 } catch (const std::runtime_error& e) {
   return replaced_data{.directory = directory, .problem = e.what()};
@@ -127,7 +126,9 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   require_older_than_mark(all_, base_, request_.mark);
   for (const auto& directory : request_.into) {
     if (!request_.node_runs) env.require_usable(directory, request_.replace);
-    if (request_.mark.empty() || persistence::read_mark(directory, env.medium_of(directory)) != request_.mark) continue;
+    if (request_.mark.empty() ||
+        *persistence::read_directory(directory, env.medium_of(directory)).mark != request_.mark)
+      continue;
     if (request_.time_is_relative || (request_.replace && !env.is_unclaimed(directory)))
       refuse_reused_mark(request_.mark, "was already used for " + directory.string());
   }

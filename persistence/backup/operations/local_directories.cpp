@@ -23,7 +23,9 @@ void local_directories::sync_journal(const std::filesystem::path& data) {
     persistence::fail_file(name, "sync", errno);
 }
 
-bool local_directories::is_unclaimed(const std::filesystem::path& data) { return persistence::belongs_to_nobody(data); }
+bool local_directories::is_unclaimed(const std::filesystem::path& data) {
+  return persistence::read_directory(data).is_unassigned();
+}
 
 std::unique_ptr<persistence::survivors> local_directories::open_survivors(
     const std::vector<std::filesystem::path>& data, const progress& told) {
@@ -40,12 +42,8 @@ void local_directories::require_usable(const std::filesystem::path& data, bool r
 }
 
 std::filesystem::path local_directories::create(const new_directory& to, const checkpoint_writer& fill) {
-  const auto found = [&](const std::filesystem::path& directory) {
-    persistence::found_marked_directory(directory, to.epoch, fill, to.among_others, to.accepted_epoch);
-  };
-  if (to.replace) return persistence::replace_data(to.path, found);
-  found(to.path);
-  return {};
+  return persistence::found_marked_directory(
+      {{.directory = to.path}, to.epoch, to.among_others, to.accepted_epoch, to.replace}, fill);
 }
 
 }  // namespace troupe::backup

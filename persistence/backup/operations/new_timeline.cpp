@@ -5,7 +5,7 @@
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/restoring.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"
 #include "persistence/log/high_water.hpp"
 
@@ -102,7 +102,7 @@ epoch_t last_recorded_epoch(environment& env, const std::filesystem::path& data)
       env.warn(std::string("the new epoch is chosen without this file: ") + e.what());
     }
   };
-  add([&](persistence::medium& on) { return epoch_in_mark(persistence::read_mark(data, on)).value_or(0); });
+  add([&](persistence::medium& on) { return epoch_in_mark(*persistence::read_directory(data, on).mark).value_or(0); });
   add([&](persistence::medium& on) {
     const auto mark = persistence::high_water::peek(data / "log", on);
     return mark ? mark->accepted_epoch : 0;

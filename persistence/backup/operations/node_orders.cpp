@@ -4,19 +4,12 @@
 
 #include "base/hex.hpp"
 #include "persistence/backup/operations/recovery.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/known_members.hpp"
-#include "persistence/directory/origin.hpp"
 #include "persistence/directory/set_aside.hpp"
-#include "persistence/store/moving.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::backup {
 
 namespace {
-
-constexpr auto last_order_file = "last-order";
-constexpr std::size_t longest_order = std::size_t{1} << 20;
 
 void require_planned_data(const surviving_data& found, const orders::position& planned) {
   const auto& own = found.directories.front();
@@ -59,11 +52,8 @@ zxid_t found_in(const std::filesystem::path& staged, environment& env, const ord
 
 ordered_directory on_this_machine(const std::filesystem::path& data, zab::membership listed) {
   const auto replace = [data](const ordered_directory::writer& write) {
-    persistence::replace_data(data, [&](const std::filesystem::path& staged) {
-      write(staged, persistence::system_medium());
-      for (const auto& entry : std::filesystem::directory_iterator(staged))
-        persistence::inherit_owner(entry.path(), data);
-    });
+    persistence::replace_data(
+        data, [&](const std::filesystem::path& staged) { write(staged, persistence::system_medium()); });
   };
   return {data, std::move(listed), replace};
 }
@@ -73,7 +63,7 @@ void carry_out(environment& env, const orders::order& given, const ordered_direc
     if (given.what == orders::verb::found) {
       const auto origin = found_in(staged, env, given, directory.path, told);
       // A directory that names its members would otherwise pass for one that has served together with them.
-      if (given.members.voters() > 1) persistence::share_origin(staged, origin, on);
+      if (given.members.voters() > 1) persistence::write_origin(staged, {origin, true}, on);
     } else {
       persistence::write_mark(staged, given.target.mark, on);
       persistence::write_history_file(staged, given.target.history, on);
@@ -86,12 +76,12 @@ void carry_out(environment& env, const orders::order& given, const ordered_direc
 void record_order(const orders::order& given, const std::filesystem::path& data, const zab::membership& listed,
                   persistence::medium& on) {
   if (!given.members.members.empty()) persistence::write_known_members(data, given.members, listed, on);
-  on.replace(data / last_order_file, orders::encode(given));
+  on.replace(data / persistence::last_order_file, orders::encode(given));
 }
 
 orders::order read_last_order(const std::filesystem::path& data, persistence::medium& on) try {
-  const auto file = on.open(data / last_order_file, persistence::medium::mode::read);
-  return file ? orders::decode_order(file->read_at(std::min(file->size(), longest_order), 0)) : orders::order{};
+  const auto bytes = *persistence::read_directory(data, on).last_order;
+  return bytes ? orders::decode_order(*bytes) : orders::order{};
 } catch (const std::runtime_error&) {
   return {};
 }

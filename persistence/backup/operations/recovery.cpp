@@ -7,7 +7,7 @@
 #include "base/resident_memory.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"
 
 namespace troupe::backup {
@@ -65,7 +65,7 @@ std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
   auto directories = named;
   const auto has_files = [&](const std::filesystem::path& data) {
     const auto& files = env.medium_of(data);
-    return files.exists(data / "log" / "data.mdb") || files.exists(data / "state" / "data.mdb");
+    return persistence::read_directory(data, files).has_data();
   };
   for (const auto& directory : named) {
     const auto damaged = directory / "damaged";
@@ -107,7 +107,7 @@ std::vector<std::filesystem::path> directories_to_fill(environment& env, const r
 bool has_drill_mark(environment& env, const std::vector<std::filesystem::path>& directories) {
   return std::ranges::any_of(directories, [&](const std::filesystem::path& data) {
     try {
-      return is_drill(persistence::read_mark(data, env.medium_of(data)));
+      return persistence::read_directory(data, env.medium_of(data)).is_drill();
     } catch (const std::runtime_error& e) {
       env.warn(std::string("cannot tell whether this node belongs to a restore drill: ") + e.what());
       return false;
@@ -133,7 +133,7 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
     const auto identified = std::ranges::find_if(all.list(), [](const auto& one) { return one.ensemble_id != 0; });
     if (identified != all.list().end()) data_.origin.history = identified->history;
     const auto home = newest.directory.filename() == "damaged" ? newest.directory.parent_path() : newest.directory;
-    data_.origin.mark = persistence::read_mark(home, env_.medium_of(home));
+    data_.origin.mark = *persistence::read_directory(home, env_.medium_of(home)).mark;
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
     for (const auto& one : all.list())
       if (data_.parent.id == 0 && one.history.id != 0) data_.parent = one.history;

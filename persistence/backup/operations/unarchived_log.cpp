@@ -4,6 +4,7 @@
 
 #include "persistence/backup/ownership/lineage.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
+#include "persistence/directory/directory_state.hpp"
 
 namespace troupe::backup {
 
@@ -14,7 +15,7 @@ auto logs_beyond(environment& env, const std::vector<std::filesystem::path>& dat
                  const tree::database& restored) {
   std::multimap<zxid_t, std::filesystem::path, std::greater<>> found;
   for (const auto& directory : data) {
-    if (!env.medium_of(directory).exists(directory / "log" / "data.mdb")) continue;
+    if (!persistence::read_directory(directory, env.medium_of(directory)).has_log) continue;
     try {
       node_log log(env.open_node(directory));
       const auto last = log.last();

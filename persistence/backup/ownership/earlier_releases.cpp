@@ -4,7 +4,7 @@
 
 #include "persistence/backup/repository/restoring.hpp"
 #include "persistence/backup/repository/taking.hpp"
-#include "persistence/directory/instance_file.hpp"
+#include "persistence/directory/directory_state.hpp"
 
 namespace troupe::backup {
 
@@ -41,7 +41,8 @@ epoch_chain comparable_epochs(const manifest& base, const epoch_chain& ours) {
 bool earlier_backups::are_writers() const {
   const auto& newest = all.bases.back();
   return has_id_of(writer, newest) || are_remembered() ||
-         (newest.instance != 0 && newest.instance == persistence::read_instance(request.node.data, *request.node.on));
+         (newest.instance != 0 &&
+          newest.instance == *persistence::read_directory(request.node.data, *request.node.on).instance);
 }
 
 bool earlier_backups::are_remembered() const {

@@ -5,9 +5,7 @@
 
 #include <limits>
 #include "cluster/members/members_record.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/origin.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "schema/flat_message.hpp"
 #include "schema/records.capnp.h"
@@ -109,7 +107,7 @@ zxid_t node_log::last_committed(zxid_t applied) {
 
 bool node_log::decides_alone() const {
   // ZooKeeper's leader decides for a mirror.
-  if (on_->exists(data_ / persistence::origin_file) || on_->exists(data_ / "mirror")) return false;
+  if (const auto files = persistence::read_directory(data_, *on_); *files.origin || *files.mirror) return false;
   const auto state = log_.state();
   return std::ranges::all_of(state.members, [](const auto& kept) {
     const auto listed = members::read_members(kept.record).value().members;
@@ -119,13 +117,14 @@ bool node_log::decides_alone() const {
 
 persistence::lineage node_log::lineage_at(zxid_t committed) const {
   const auto state = log_.state();
-  auto history = persistence::history_of(data_, state.members, committed, *on_);
+  const auto files = persistence::read_directory(data_, *on_);
+  auto history = files.history_of(state.members, committed);
   const bool founded = std::ranges::any_of(state.members, [&](const auto& kept) {
     return members::read_members(kept.record).value().members.identity.id == history.id;
   });
   // The other nodes may have another DIR/history, or none, so that file cannot identify their ensemble.
-  if (!founded && on_->exists(data_ / persistence::origin_file)) history = history.child(0, committed);
-  return {std::move(history), persistence::read_mark(data_, *on_)};
+  if (!founded && *files.origin) history = history.child(0, committed);
+  return {std::move(history), *files.mark};
 }
 
 std::optional<log_record> node_log::record_at(zxid_t zxid) {

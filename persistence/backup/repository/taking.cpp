@@ -8,9 +8,7 @@
 #include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/checkpoint/state_sum.hpp"
-#include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/instance_file.hpp"
+#include "persistence/directory/directory_state.hpp"
 
 namespace troupe::backup {
 
@@ -120,30 +118,30 @@ void copy_data(const node_files& node, zxid_t committed, container_writer& to, m
   for (const auto& records : *log) add(part::records, records);
 }
 
-/// "node 1 of ensemble 'troupe'": the name.
-std::string ensemble_in(const std::string& owner) {
-  const auto begin = owner.find('\'');
-  return begin == std::string::npos ? "" : owner.substr(begin + 1, owner.size() - begin - 2);
+std::string ensemble_in(const persistence::directory_state& files) {
+  const auto& owner = *files.owner;
+  return owner && owner->node != 0 ? owner->ensemble : "";
 }
 
 }  // namespace
 
 std::string ensemble_name_of(const node_files& node) {
-  return ensemble_in(persistence::describe_owner(node.data, *node.on));
+  return ensemble_in(persistence::read_directory(node.data, *node.on));
 }
 
 manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to,
                    const persistence::progress& told) {
   const auto& data = node.data;
-  if (!node.on->exists(data / "log" / "data.mdb"))
+  const auto files = persistence::read_directory(data, *node.on);
+  if (!files.has_log)
     throw storage_error(data.string() + ": is not the data directory of a node; name a node's data-dir");
   manifest m;
-  m.source = persistence::describe_owner(data, *node.on);
-  m.ensemble = ensemble_in(m.source);
-  m.timeline = persistence::read_mark(data, *node.on);
+  m.source = files.owner_text();
+  m.ensemble = ensemble_in(files);
+  m.timeline = *files.mark;
   m.taken_ms = now_ms;
   copy_data(node, committed, to, m, told);
-  if (m.history.id == 0) m.instance = persistence::read_instance(data, *node.on);
+  if (m.history.id == 0) m.instance = files.instance->value_or(0);
   if (m.last == 0)
     throw storage_error(data.string() + ": there is nothing to back up: no transaction was ever written");
   if (m.checkpoint_ms == 0) m.checkpoint_ms = m.taken_ms;

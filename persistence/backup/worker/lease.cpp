@@ -7,7 +7,7 @@
 
 #include "base/hex.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 
 namespace troupe::backup {
 
@@ -75,7 +75,7 @@ std::int64_t lease_duration_ms(std::int64_t renewal_interval_ms) {
 
 bool lease_renewal::step(task_host& host) {
   if (repository_id_ != 0) require_repository_id(host.repository(), repository_id_);
-  const auto timeline = persistence::read_mark(node_.data, *node_.on);
+  const auto timeline = *persistence::read_directory(node_.data, *node_.on).mark;
   const auto now_ms = host.now_ms();
   host.repository().put_text(lease_name, lease_text({timeline, now_ms, now_ms + duration_ms_, token_, series_}));
   return true;

@@ -3,8 +3,7 @@
 #include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/operations/manual_backup.hpp"
 #include "persistence/backup/repository/restoring.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/history_file.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
 #include "tests/persistence/backup/test_environment.hpp"
 
@@ -98,7 +97,7 @@ TEST_CASE_FIXTURE(kept_node, "backups go on without a gap when the history gets 
   SUBCASE("as its own child") {}
   SUBCASE("by an upgrade") { std::filesystem::remove(data.path / persistence::history_file); }
   fill_store();
-  const auto identity = persistence::read_history_file(data.path).child(7, last());
+  const auto identity = persistence::read_directory(data.path).history->child(7, last());
   persistence::write_history_file(data.path, identity);
   create();
   driven_worker k(kept, data.path, settings, around);

@@ -5,7 +5,7 @@
 #include "persistence/backup/operations/verify_all.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/history_file.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
 #include "tests/persistence/backup/test_environment.hpp"
 
@@ -37,7 +37,7 @@ struct original_and_copy : kept_node {
 
   original_and_copy() {
     settings.renews_lease = true;
-    persistence::write_history_file(copy.data.path, persistence::read_history_file(data.path));
+    persistence::write_history_file(copy.data.path, *persistence::read_directory(data.path).history);
     for (auto* one : {static_cast<kept_node*>(this), &copy}) {
       lead_epoch(*one, 2, 20, 2);
       one->node.state->write(one->node.database->take_delta());

@@ -11,8 +11,7 @@
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/worker/lease.hpp"
-#include "persistence/directory/history_file.hpp"
-#include "persistence/directory/origin.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/repair/directory_check.hpp"
 #include "persistence/store/new_file.hpp"
@@ -88,10 +87,10 @@ TEST_CASE_FIXTURE(operated_node, "a later restore has a higher epoch and another
   };
   restore_into(beside.path, restore_into(first.path, ""));
   restore_into(second.path, "");
-  const auto history = persistence::read_history_file(first.path);
-  CHECK(history == persistence::read_history_file(data.path).child(history.id, last()));
-  CHECK(persistence::read_history_file(beside.path) == history);
-  CHECK(persistence::read_history_file(second.path).id != history.id);
+  const auto history = *persistence::read_directory(first.path).history;
+  CHECK(history == persistence::read_directory(data.path).history->child(history.id, last()));
+  CHECK(*persistence::read_directory(beside.path).history == history);
+  CHECK(persistence::read_directory(second.path).history->id != history.id);
   CHECK(node_log(beside.path).epoch() == node_log(first.path).epoch());
   CHECK(node_log(second.path).epoch() > node_log(first.path).epoch());
 }
@@ -199,7 +198,7 @@ TEST_CASE_FIXTURE(operated_node,
   const auto repeated = operation.plan();
   CHECK(repeated.founded.mark == plan.founded.mark);
   CHECK(repeated.accepted_epoch > plan.accepted_epoch);
-  CHECK(persistence::read_history_file(survivor.path) ==
+  CHECK(*persistence::read_directory(survivor.path).history ==
         all.bases.back().history.child(plan.founded.history.id, survived));
 }
 
@@ -388,12 +387,12 @@ TEST_CASE_FIXTURE(operated_node, "a new ensemble begins above the epochs of the 
 
 TEST_CASE_FIXTURE(operated_node, "a single voter may use data that was recovered for its observers too") {
   auto& files = persistence::system_medium();
-  persistence::share_origin(fresh.path, last(), files);
+  persistence::write_origin(fresh.path, {last(), true}, files);
   CHECK_THROWS(persistence::refuse_lone_voter(fresh.path, true));
   persistence::release_shared_origin(fresh.path, files);
   CHECK_NOTHROW(persistence::refuse_lone_voter(fresh.path, true));
 
-  persistence::share_origin(fresh.path, last(), files);
+  persistence::write_origin(fresh.path, {last(), true}, files);
   CHECK(persistence::establish_origin(fresh.path, false, 0) == last());
   persistence::release_shared_origin(fresh.path, files);
   CHECK_THROWS(persistence::refuse_lone_voter(fresh.path, true));

@@ -20,7 +20,7 @@
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/worker/plan.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup/command_environment.hpp"
@@ -106,7 +106,7 @@ void require_no_drill(const backup_place& place) {
   const auto data = place.configured_data();
   if (data.empty()) return;
   try {
-    if (!backup::is_drill(persistence::read_mark(data))) return;
+    if (!persistence::read_directory(data).is_drill()) return;
   } catch (const std::runtime_error& e) {
     complain(std::string("cannot tell whether this node belongs to a restore drill: ") + e.what());
     return;

@@ -9,7 +9,7 @@
 #include "base/clock.hpp"
 #include "persistence/backup/operations/ensemble_restore.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/log/high_water.hpp"
 #include "persistence/store/log_store.hpp"
@@ -128,9 +128,10 @@ operations::restore_verdict ask_other_members(const restore_options& o, const no
 enum class directory_content : std::uint8_t { nothing, blank, restored, other_data, unreadable };
 
 directory_content content_of_directory(const fs::path& directory) try {
-  // A restore moves the identity into place last, and then removes `unfinished`.
-  if (!fs::exists(directory / "identity") || fs::exists(directory / "unfinished")) return directory_content::nothing;
-  if (!persistence::read_mark(directory).empty()) return directory_content::restored;
+  const auto found = persistence::read_directory(directory);
+  if (found.has_next_data) return directory_content::other_data;
+  if (!found.has_identity || found.is_unfinished) return directory_content::nothing;
+  if (!found.mark->empty()) return directory_content::restored;
   const auto reached = persistence::high_water::peek(directory / "log", persistence::system_medium());
   if (reached && reached->accepted_epoch != 0) return directory_content::other_data;
   const persistence::stopped_directory files(directory);

@@ -46,7 +46,7 @@ fs::path node_directory_for(const fs::path& into, const backup_place& place) {
   };
   const auto inner = into / "troupe";
   const bool is_configured = resolved(inner) == resolved(zoo_cfg_data_of(place));
-  const bool has_myid = fs::exists(into / "myid", ignored) && !persistence::has_files_of_a_node(into);
+  const bool has_myid = fs::exists(into / "myid", ignored) && !persistence::read_directory(into).has_files_of_a_node();
   return is_configured || has_myid ? inner : into;
 }
 

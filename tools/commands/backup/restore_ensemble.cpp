@@ -8,8 +8,7 @@
 #include "persistence/backup/operations/node_orders.hpp"
 #include "persistence/backup/ownership/lineage.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/ensemble_mark.hpp"
-#include "persistence/directory/origin.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/store/moving.hpp"
 #include "tools/commands/backup/restore_directory.hpp"
 #include "tools/commands/backup/restore_text.hpp"
@@ -28,7 +27,7 @@ class restore_procedure {
   void run(backup::restore_request request) {
     survey();
     require_no_foreign_node();
-    request.drill = backup::is_drill(persistence::read_mark(node_.data_dir));
+    request.drill = persistence::read_directory(node_.data_dir).is_drill();
     request.into = {node_.data_dir};
     request.replace = true;
     request.logs = with_earlier_data(request.into);
@@ -216,9 +215,9 @@ class restore_procedure {
   void record_members(zxid_t origin) const {
     const auto& data = node_.data_dir;
     auto& disk = persistence::system_medium();
-    if (founding_.members.voters() > 1) persistence::share_origin(data, origin, disk);
+    if (founding_.members.voters() > 1) persistence::write_origin(data, {origin, true}, disk);
     backup::record_order(founding_, data, node_.membership(), disk);
-    for (const auto* name : {persistence::origin_file, "members", "last-order"})
+    for (const auto* name : {persistence::origin_file, persistence::members_file, persistence::last_order_file})
       if (disk.exists(data / name)) persistence::inherit_owner(data / name, data);
   }
 

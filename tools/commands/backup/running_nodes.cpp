@@ -13,7 +13,7 @@
 #include "actors/io/tls_stream.hpp"
 #include "actors/peer/command_exchange.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
-#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 
@@ -118,7 +118,7 @@ running_nodes::running_nodes(node_config file) : file_(std::move(file)), secrets
 zab::membership running_nodes::members() const {
   auto all = file_.membership();
   try {
-    if (const auto known = persistence::read_usable_members(file_.data_dir, all))
+    if (const auto known = persistence::read_directory(file_.data_dir).usable_members(all))
       all.members.insert(all.members.begin(), known->members.begin(), known->members.end());
   } catch (const persistence::storage_error& e) {
     complain(e.what());

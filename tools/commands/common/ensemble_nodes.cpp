@@ -8,7 +8,7 @@
 #include "actors/config/listen_addresses.hpp"
 #include "actors/node/start_record.hpp"
 #include "base/text.hpp"
-#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 
@@ -83,7 +83,7 @@ operations::surveyed_ensemble survey_configured_node(const ensemble_options& opt
   const auto config = with_known_addresses(config_of(options.node));
   auto members = config.membership();
   try {
-    members = persistence::read_usable_members(config.data_dir, members).value_or(members);
+    members = persistence::read_directory(config.data_dir).usable_members(members).value_or(members);
   } catch (const std::exception&) {
     // The data directory belongs to the service's user; the configuration file will do.
   }

@@ -10,7 +10,7 @@
 #include "actors/kerberos/environment.hpp"
 #include "actors/node/start_record.hpp"
 #include "base/text.hpp"
-#include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/pause.hpp"
 #include "tools/commands/commands.hpp"
 
@@ -67,7 +67,7 @@ node_source with_service_settings(node_source source) {
 /// Nodes that share one file get their id by --set. A command beside such a node means that node, and not the default id.
 node_id id_of_running_node(const node_config& config) {
   const auto is_other = [&](node_id id) {
-    return persistence::is_of_another_member(config.data_dir, config.ensemble, id);
+    return persistence::read_directory(config.data_dir).is_of_another_member(id, config.ensemble);
   };
   if (!persistence::is_used_by_node(config.data_dir) || !is_other(config.id)) return config.id;
   const auto members = config.membership().members;

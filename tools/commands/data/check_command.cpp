@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/older_copies.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/directory/storage.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
@@ -25,7 +25,8 @@ constexpr auto what_is_done =
     "A standalone node refuses corrupt data: `troupe recover` shows what can be saved.";
 
 bool lacks_database(const std::filesystem::path& data) {
-  return !std::filesystem::exists(data / "log" / "data.mdb") || !std::filesystem::exists(data / "state" / "data.mdb");
+  const auto found = persistence::read_directory(data);
+  return !found.has_log || !found.has_checkpoint;
 }
 
 /// Prints one line for a part. Throws if the part cannot be read, because a lack of memory or permission says nothing about the data.
@@ -49,9 +50,9 @@ bool report(const std::filesystem::path& data, const std::string& part,
 }
 
 int check_command(const std::filesystem::path& data) {
-  std::error_code ignored;
-  if (!std::filesystem::exists(data / "identity", ignored)) persistence::require_data(data);
-  persistence::require_known_level(data);
+  const auto found = persistence::read_directory(data);
+  if (!found.has_identity) persistence::require_data(data);
+  found.require_known_level();
   const auto lock = persistence::lock_for_reading(data);
   persistence::directory_check check(data, persistence::read_only_medium());
   bool whole = report(data, "checkpoint", [&](const auto& told) {
@@ -66,14 +67,14 @@ int check_command(const std::filesystem::path& data) {
   });
   if (whole)
     whole = report(data, "together", [&](const auto& told) {
-      if (const auto foreign = persistence::foreign_part(data); !foreign.empty())
-        throw persistence::data_damage(foreign);
+      const auto owner = found.owner->value_or(persistence::directory_owner{});
+      if (const auto foreign = found.foreign_part(owner); !foreign.empty()) throw persistence::data_damage(foreign);
       const auto tree = check.check_together(told);
       return "the transaction log matches the checkpoint, " + counted(tree.znodes, "znode") + ", " +
-             counted(tree.sessions, "session") + "; the data of " + persistence::describe_owner(data);
+             counted(tree.sessions, "session") + "; the data of " + owner.text();
     });
   check.check_other_files();
-  if (whole && persistence::is_copy(data))
+  if (whole && *found.is_copy)
     std::cout << "These files are a copy: their node serves once every other voter of its ensemble is present.\n";
   std::cout << (whole ? "A node can start on this data." : what_is_done) << std::endl;
   return whole ? 0 : 1;

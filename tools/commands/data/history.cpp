@@ -4,6 +4,7 @@
 
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"
@@ -35,7 +36,8 @@ std::filesystem::path path_of(const kept_history& h) { return h.place.empty() ? 
 bool holds_node(const fs::path& place) {
   if (place.empty() || place.native().starts_with("s3://") || is_file(place) || names_backup(place)) return false;
   std::error_code ignored;
-  return fs::exists(place / "log", ignored) || fs::exists(place / "identity", ignored) || !fs::exists(place, ignored);
+  return fs::exists(place / "log", ignored) || persistence::read_directory(place).has_identity ||
+         !fs::exists(place, ignored);
 }
 
 backup::store store_at(const kept_history& h) {

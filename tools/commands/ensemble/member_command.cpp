@@ -19,7 +19,7 @@
 #include "cluster/members/member_sync.hpp"
 #include "cluster/members/members_record.hpp"
 #include "cluster/status/wording.hpp"
-#include "persistence/directory/known_ensemble_id.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
@@ -313,7 +313,7 @@ int check_joining_node(const member_options& o) {
   if (o.where.node.empty() || o.where.servers.empty())
     throw usage_error("member check: give the node's --config-file=FILE, and the ensemble's --server=HOST:PORT");
   const auto config = config_of(o.where.node);
-  const zab::ensemble_identity own{persistence::history_without_log(config.data_dir, persistence::system_medium()).id};
+  const zab::ensemble_identity own{persistence::read_directory(config.data_dir).history_without_log().id};
   if (own.id == 0) return 0;
   const auto view = view_at(o.where);
   if (!view || view->members.identity.id == 0)

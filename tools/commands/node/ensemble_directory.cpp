@@ -14,7 +14,7 @@
 #include "actors/peer/secret.hpp"
 #include "base/text.hpp"
 #include "persistence/directory/data_directory.hpp"
-#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -173,7 +173,7 @@ ensemble read_ensemble(const fs::path& directory) {
   }
   // Since then members may have come and gone.
   for (auto& n : result)
-    if (const auto changed = persistence::read_usable_members(n.config.data_dir, n.config.membership()))
+    if (const auto changed = persistence::read_directory(n.config.data_dir).usable_members(n.config.membership()))
       n.config.take_members(*changed);
   return result;
 }

@@ -2,35 +2,15 @@
 
 #include <spdlog/spdlog.h>
 
-#include "cluster/members/addresses.hpp"
+#include "actors/node/startup.hpp"
 #include "persistence/backup/operations/recovery.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/directory/known_members.hpp"
-#include "persistence/directory/older_copies.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 
 namespace troupe::tools {
 
-namespace {
-
-bool is_lone_clone(const node_config& file) {
-  const auto listed = file.membership();
-  if (listed.members.size() != 1 || file.mirrors()) return false;
-  const auto usable = persistence::read_usable_members(file.data_dir, listed);
-  if (!usable || !usable->moved || usable->quorum({file.id})) return false;
-  if (persistence::is_copy(file.data_dir)) return true;
-  // Without a sign of another machine, this may be a member whose file was cut short. Its clients' writes would be lost.
-  const auto logged = persistence::read_known_members(file.data_dir).value();
-  const auto* member = logged.find(file.id);
-  const auto& host = listed.members.front().address.host;
-  return zab::names_machine(listed) && member != nullptr && member->address.host != host && host != "localhost" &&
-         host != "127.0.0.1";
-}
-
-}  // namespace
-
 void detach_lone_clone(const node_config& file) {
-  if (!is_lone_clone(file)) return;
+  if (!actors::plan_start(file, persistence::read_directory(file.data_dir)).detaches_clone) return;
   const backup_place no_repository{};
   command_environment env(no_repository);
   backup::recovery operation(env, {.data = {file.data_dir}, .in_place = true});

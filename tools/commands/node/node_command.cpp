@@ -33,6 +33,7 @@
 #include "actors/kerberos/environment.hpp"
 #include "base/bundle.hpp"
 #include "persistence/directory/data_directory.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/node_source.hpp"
 #include "tools/commands/node/crash_message.hpp"
@@ -268,7 +269,7 @@ int node_command(const node_options& options) {
   if (!obstacles.empty()) return 2;
   const auto& directory = loaded.config.data_dir;
   if (options.is_new &&
-      !std::filesystem::exists(directory / "identity")) {  // with data it is not, whatever the flag says
+      !persistence::read_directory(directory).has_identity) {  // with data it is not, whatever the flag says
     persistence::make_directory(directory);
     persistence::mark_new(directory);
   }
