@@ -27,12 +27,17 @@ bool is_lone_clone(const node_config& file, const zab::membership& usable, const
 start_plan plan_start(node_config file, const persistence::directory_state& found) {
   start_plan plan{std::move(file), {}};
   auto& config = plan.config;
-  if (const auto usable = found.usable_members(config.membership())) {
-    plan.detaches_clone = is_lone_clone(config, *usable, found);
-    config.take_members(*usable);
+  const bool file_decides_alone = config.membership().quorum({config.id});
+  // After a resync the node knows only its configuration file, unless it would then bootstrap an empty ensemble by itself.
+  if (!found.wants_resync || file_decides_alone) {
+    if (const auto usable = found.usable_members(config.membership())) {
+      plan.detaches_clone = is_lone_clone(config, *usable, found);
+      config.take_members(*usable);
+    }
+    config.fenced_by = found.fenced_by();
   }
-  config.fenced_by = found.fenced_by();
   plan.storage = storage_of(config);
+  plan.storage.needs_stored_members = file_decides_alone;
   return plan;
 }
 
@@ -86,8 +91,9 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   }
   peer::take_membership(o, history.now());
   o.joined = [directory = c.data_dir, &on](const std::string& mark, const zab::history_identity& joined) {
-    // After a crash in between, the node is still free to leave for any descendant.
+    // After a crash in between, the node has no data, and so is still free to leave.
     persistence::write_mark(directory, mark, on);
+    if (mark.empty()) return on.move(directory / persistence::history_file, {});
     persistence::write_history_file(directory, joined, on);
   };
   if (c.fenced_by == 0 || o.fresh)

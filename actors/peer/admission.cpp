@@ -1,10 +1,17 @@
 #include "actors/peer/admission.hpp"
 
-#include <algorithm>
-
 #include "cluster/backup/drill_mark.hpp"
 
 namespace troupe::peer {
+
+namespace {
+
+bool supersedes(const faction& later, std::uint64_t earlier_id) {
+  return later.has_served && !later.mark.empty() && !backup::is_drill(later.mark) &&
+         later.history.descends_from(earlier_id);
+}
+
+}  // namespace
 
 void take_membership(options& own, const zab::membership& now) {
   own.ensemble_id = now.binding_id;
@@ -15,29 +22,34 @@ void take_membership(options& own, const zab::membership& now) {
   own.logged_instances = now.identity.instances;
   own.members_version = now.version;
   own.members.clear();
-  own.observers.clear();
-  for (const auto& one : now.members) {
-    own.members.push_back({one.id, one.address.host, one.address.port});
-    if (!now.votes(one.id)) own.observers.push_back(one.id);
-  }
+  own.membership = now;
+  for (const auto& one : now.members) own.members.push_back({one.id, one.address.host, one.address.port});
+}
+
+bool should_leave(const faction& ours, const faction& theirs) {
+  // An ensemble that was superseded is fenced, although its nodes still answer.
+  if (supersedes(theirs, ours.history.id)) return true;
+  if (supersedes(ours, theirs.history.id)) return false;
+  if (theirs.has_quorum != ours.has_quorum) return theirs.has_quorum;
+  // Restored data waits for empty nodes to make up its quorum.
+  if (theirs.mark.empty() || ours.history.descends_from(theirs.history.id)) return false;
+  return ours.mark.empty() || theirs.history.descends_from(ours.history.id) || (theirs.has_served && !ours.has_served);
 }
 
 bool would_join(const options& own, const hello_result& peer) {
-  if (!own.fresh || peer.mark.empty() || peer.mark == own.mark) return false;
-  return own.mark.empty() || peer.history.descends_from(own.history.id);
+  return own.fresh && peer.another_mark && peer.mark != own.mark;
 }
 
 bool join_history(options& own, const hello_result& peer) {
   if (!would_join(own, peer)) return false;
   own.joined(peer.mark, peer.history);
   own.mark = peer.mark;
-  own.history = peer.history;
+  own.history = peer.mark.empty() ? zab::history_identity{} : peer.history;
   return true;
 }
 
 bool has_superseded_us(const options& own, const hello_result& peer) {
-  return !peer.mark.empty() && !backup::is_drill(peer.mark) && peer.ensemble_id != 0 &&
-         peer.history.descends_from(own.ensemble_id);
+  return supersedes({peer.mark, peer.history, peer.ensemble_id != 0}, own.ensemble_id);
 }
 
 bool replaces_connection(const options& own, const hello_result& peer, zab::instance_id connected, bool peer_dialled) {
@@ -53,8 +65,9 @@ bool must_prove_address(const options& own, const hello_result& peer) {
   if (bound == 0 || find_member(own.members, peer.from) == nullptr || would_join(own, peer)) return false;
   if (peer.instance == own.logged_instances.of(peer.from) || peer.instance == bound) return false;
   if (own.instances.is_retired(peer.instance)) return true;
+  const auto* listed = own.membership.find(peer.from);
   // An observer may be behind a firewall that lets it only dial out. A node that lags may not know the present address.
-  return std::ranges::count(own.observers, peer.from) == 0 && peer.members_version <= own.members_version;
+  return (listed == nullptr || own.membership.votes(peer.from)) && peer.members_version <= own.members_version;
 }
 
 }  // namespace troupe::peer

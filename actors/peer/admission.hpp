@@ -8,7 +8,17 @@ namespace troupe::peer {
 
 void take_membership(options&, const zab::membership&);
 
-/// A node without data joins a restored or recovered ensemble, and leaves it only for an ensemble that descends from it.
+/// The nodes that go by one mark, as a node without data has found them at the addresses of the members.
+struct faction {
+  std::string mark;
+  zab::history_identity history;
+  bool has_served = false;  ///< one of them has a founding record
+  bool has_quorum = false;  ///< those that have one are a quorum
+};
+
+/// Whether a node without data leaves one faction for another. It never returns on the same evidence.
+bool should_leave(const faction& ours, const faction& theirs);
+/// This node has no data, and the peer has another mark. peer_rules accepts such a peer only if this node should join it.
 bool would_join(const options&, const hello_result& peer);
 /// Stores the peer's history as ours, if this node would join it. True: the connections to all other peers must be closed.
 bool join_history(options&, const hello_result& peer);

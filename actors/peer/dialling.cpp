@@ -109,7 +109,7 @@ void peer_links::establish(link& l) {
   const auto& address = l.greeting.peer_address;
   if (rules_.joins(l.greeting)) {
     while (links_.size() > 1)
-      drop(*links_[links_.front().get() == &l ? 1 : 0], "this node has no data, and joins a restored ensemble", true);
+      drop(*links_[links_.front().get() == &l ? 1 : 0], "this node has no data, and joins another ensemble", true);
     to_.broadcast.send(msg::joined_history{});
   }
   const bool is_listed = find_member(options_.members, said.from) || find_member(options_.configured, said.from);

@@ -24,7 +24,8 @@ struct hello_result {
   node_id from = 0;
   std::string error;              ///< empty: good
   std::string mark{};             ///< of its ensemble, if that was restored
-  bool another_mark = false;      ///< that is what is wrong
+  bool another_mark = false;      ///< that is what is wrong, unless this node has no data
+  std::string mismatch{};         ///< the error for another mark
   bool another_ensemble = false;  ///< or that: its ensemble has another id
   commit::release_level says{};   ///< of the peer
   level_t ensemble = first_level;

@@ -12,6 +12,7 @@
 #include "cluster/commit/roll_call.hpp"
 #include "cluster/members/history_identity.hpp"
 #include "cluster/members/instances.hpp"
+#include "cluster/members/membership.hpp"
 #include "schema/endpoint.hpp"
 #include "schema/ids.hpp"
 
@@ -40,7 +41,7 @@ struct options {
   node_id self = 1;
   std::string ensemble;
   std::string mark;    ///< of a restored ensemble; empty: it was not restored
-  bool fresh = false;  ///< we have no data, and may join a restored ensemble (admission.hpp)
+  bool fresh = false;  ///< we have no data, and may join an ensemble with another mark (admission.hpp)
   /// Called when we join one: its mark and its identity are to be stored.
   std::function<void(const std::string& mark, const zab::history_identity&)> joined = [](auto&, auto&) {};
   /// Stores that this member of that ensemble was recovered. Empty: the node is fenced already.
@@ -50,7 +51,7 @@ struct options {
   zab::instance_table instances{};         ///< zab::membership::committed_instances
   zab::instance_table logged_instances{};  ///< of the last members record, committed or not
   std::int64_t members_version = 0;
-  std::vector<node_id> observers{};
+  zab::membership membership{};   ///< for its roles and quorums
   bool provisional = false;       ///< zab::membership::is_provisional
   std::uint64_t ensemble_id = 0;  ///< zab::membership::binding_id
   std::uint64_t boot = 0;         ///< drawn anew at each start

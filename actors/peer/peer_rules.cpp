@@ -21,6 +21,9 @@ std::string another_secret(node_id from) {
   return fmt::format("node {} has a different secret than this node (peer-secret)", from);
 }
 
+/// A peer that is refused is dialled again about once a second.
+constexpr std::int64_t answer_memory_ms = 5'000;
+
 /// So many proofs fit into a Hello of `max_hello` bytes.
 constexpr std::size_t max_more_proofs = 32;
 
@@ -128,6 +131,7 @@ std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
   if (auto error = certificate_objection(state, now_ms); !error.empty()) return error;
   if (auto error = secret_objection(state); !error.empty()) return error;
   const auto of_address = address_objection(state, now_ms);
+  if (auto error = joining_objection(state, now_ms); !error.empty()) return error;
   const auto of_instance = instance_objection(state);
   return of_instance.empty() ? of_address : of_instance;
 }
@@ -150,7 +154,8 @@ bool peer_rules::is_misplaced(const hello_result& peer) const {
 /// answer too, so that two nodes can each prove their address to the other.
 std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms) {
   auto& said = state.said;
-  if (state.dialed != 0) answers_[said.from] = {said.instance, state.dialed_at};
+  if (state.dialed != 0)
+    answers_[said.from] = {said.instance, state.dialed_at, {said.mark, said.history, said.ensemble_id != 0}, now_ms};
   if (said.expects_us_at.port != 0)
     return fmt::format("node {} accepts the data directory of this node only if it answers at {}", said.from,
                        said.expects_us_at.text());
@@ -161,6 +166,47 @@ std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms)
   if (state.dialed == 0 && !options_.instances.is_retired(said.instance)) dialer_.call_back(said.from, now_ms);
   return fmt::format("node {} has another data directory than the member, so it is accepted only if it answers at {}",
                      said.from, said.expected_at.text());
+}
+
+std::vector<const peer_rules::answer*> peer_rules::recent_answers(const std::string& mark, std::int64_t now_ms) const {
+  std::vector<const answer*> found;
+  for (const auto& [id, one] : answers_) {
+    const bool is_connected = connected_.contains(id) && connected_.at(id).instance == one.instance;
+    if (one.said.mark == mark && (is_connected || now_ms - one.at_ms <= answer_memory_ms)) found.push_back(&one);
+  }
+  return found;
+}
+
+faction peer_rules::with_answers(faction side, std::int64_t now_ms) const {
+  std::vector<node_id> serving;
+  for (const auto* one : recent_answers(side.mark, now_ms)) {
+    if (!one->said.has_served) continue;
+    side = one->said;
+    serving.push_back(one->address.id);
+  }
+  side.has_quorum = !serving.empty() && options_.membership.quorum(serving);
+  return side;
+}
+
+/// A drill or a clone can call from anywhere with the ids and secrets of the members, so only an answer at their addresses counts.
+/// That leaves no way to check a caller whose id no list has: it may have been added after the file was written.
+std::string peer_rules::joining_objection(handshake& state, std::int64_t now_ms) {
+  auto& said = state.said;
+  if (!would_join(options_, said)) return {};
+  const auto ours = with_answers({options_.mark, options_.history}, now_ms);
+  const auto theirs = with_answers({said.mark, said.history, said.ensemble_id != 0}, now_ms);
+  const auto* listed = find_member(options_.members, said.from);
+  if (listed == nullptr) listed = find_member(options_.configured, said.from);
+  if (!should_leave(ours, theirs)) {
+    said.error = said.mismatch;
+  } else if (listed != nullptr && recent_answers(said.mark, now_ms).empty()) {
+    dialer_.call_back(said.from, now_ms);
+    said.error = fmt::format(
+        "this node has no data, and joins the ensemble of node {} only if that node answers at {}, its address in "
+        "`members`",
+        said.from, endpoint{listed->host, listed->port}.text());
+  }
+  return said.error;
 }
 
 std::string peer_rules::instance_objection(const handshake& state) const {

@@ -53,7 +53,7 @@ class peer_rules {
   shared_bytes first_hello(handshake&) const;
   handshake_step on_hello(handshake&, const shared_bytes& body, std::int64_t now_ms);
   handshake_step on_proof(const handshake&, const shared_bytes& body) const;
-  /// Call it for each accepted peer. True: this node has joined the peer's restored ensemble, and must close all other connections.
+  /// Call it for each accepted peer. True: this node has joined the peer's ensemble, and must close all other connections.
   bool joins(const handshake& accepted) { return join_history(options_, accepted.said); }
   /// Call it for each refused peer. True: the peer is a recovered member. The fence is stored, and the node must restart.
   bool is_fenced_by(const handshake& refused, std::int64_t now_ms);
@@ -71,13 +71,18 @@ class peer_rules {
   struct answer {
     zab::instance_id instance;
     member address;
+    faction said;
+    std::int64_t at_ms;
   };
 
   bool is_misplaced(const hello_result&) const;
+  std::vector<const answer*> recent_answers(const std::string& mark, std::int64_t now_ms) const;
+  faction with_answers(faction, std::int64_t now_ms) const;
   // These return an empty text if they have no objection.
   std::string objection(handshake&, std::int64_t now_ms);
   std::string instance_objection(const handshake&) const;
   std::string address_objection(handshake&, std::int64_t now_ms);
+  std::string joining_objection(handshake&, std::int64_t now_ms);
   std::string certificate_objection(const handshake&, std::int64_t now_ms) const;
   std::string secret_objection(const handshake&) const;
 

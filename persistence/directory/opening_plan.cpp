@@ -50,6 +50,10 @@ opening_plan plan_opening(const directory_state& found, const storage_settings& 
     throw storage_error(request +
                         ": this node is a quorum by itself, so it has no peer to copy from; delete that file");
   plan.reason_to_repair = request + ": the operator has asked for the data of the other nodes";
+  // The node must be as free to join an ensemble as one with an empty directory.
+  auto& names = plan.more_to_set_aside;
+  names.insert(names.end(), {mark_file, history_file, origin_file, archive_file, last_order_file});
+  if (!s.needs_stored_members) names.insert(names.end(), {fence_file, members_file});
   return plan;
 }
 

@@ -27,6 +27,8 @@ struct storage_settings {
   bool ballast = true;
   bool standalone = false;          ///< the node has no peer address, so it never writes a founding record
   bool has_only_observers = false;  ///< it has peers, but is a quorum by itself
+  bool needs_stored_members =
+      false;  ///< its configuration file alone would make it a quorum, so a resync keeps `members`
 };
 
 struct storage {
