@@ -30,6 +30,7 @@ class peer_port {
   struct news {
     bool joined_history = false;
     bool fenced = false;
+    std::map<node_id, std::string> mismatches{};  ///< for the status; empty: that peer is accepted again
   };
   news take_news() { return std::exchange(news_, {}); }
   /// Every host that the node has dialed or tried to listen at.
@@ -48,6 +49,7 @@ class peer_port {
   peer::member dialed_at_;
   std::map<node_id, peer::handshake> accepted_;
   std::set<std::string> used_hosts_;
+  std::set<node_id> foreign_;
 };
 
 }  // namespace troupe::sim

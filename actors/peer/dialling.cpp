@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "actors/peer/peer_links.hpp"
+#include "cluster/members/mismatch.hpp"
 
 namespace troupe::peer {
 
@@ -180,7 +181,7 @@ void peer_links::on_failed(node_id dialed, const std::string& address, const std
   if (!problems_.is_news(dialed, why, loop_.now_ms())) return;
   const auto what =
       dialed == 0 ? "peer port: closed " + address : fmt::format("cannot connect to node {} ({})", dialed, address);
-  spdlog::log(why.starts_with("ensemble id mismatch") ? spdlog::level::warn : spdlog::level::info, what + ": " + why);
+  spdlog::log(why.starts_with(zab::ensemble_mismatch) ? spdlog::level::warn : spdlog::level::info, what + ": " + why);
 }
 
 }  // namespace troupe::peer

@@ -9,6 +9,7 @@
 
 #include "actors/peer/admission.hpp"
 #include "cluster/members/membership.hpp"
+#include "cluster/members/mismatch.hpp"
 #include "schema/link.capnp.h"
 
 namespace troupe::peer {
@@ -107,13 +108,12 @@ void check_ensemble(const options& o, wire::Hello::Reader h, hello_result& out) 
   out.another_mark = out.mark != o.mark && (theirs == o.ensemble || !out.mark.empty());
   // The introductions decide whether a node that has bootstrapped itself gives way.
   const bool may_give_way = o.provisional && !o.fresh && out.another_mark && h.getEnsembleId() != 0;
-  if (theirs != ours && !would_join(o, out) && !may_give_way) {
-    out.error = fmt::format("belongs to ensemble '{}', but this node belongs to '{}'", harmless(theirs), ours);
-    if (out.another_mark)
-      out.error = fmt::format(
-          "ensemble id mismatch: node {} {}. After a restore or a recovery, create the file `resync` in each "
-          "outdated data directory, and restart its node{}",
-          h.getFrom(), out.error, kinship_text(o.history, out.history));
+  if (theirs != ours && !may_give_way) {
+    const auto names = fmt::format("belongs to ensemble '{}', but this node belongs to '{}'", harmless(theirs), ours);
+    out.mismatch =
+        fmt::format("{}: node {} {}{}{}", zab::ensemble_mismatch, h.getFrom(), names,
+                    kinship_text(o.history, out.history), h.getEnsembleId() == 0 ? zab::peer_has_not_served : "");
+    if (!would_join(o, out)) out.error = out.another_mark ? out.mismatch : names;
   } else if (o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
     out.another_ensemble = true;
     out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);

@@ -10,6 +10,9 @@ namespace troupe::status {
 
 namespace {
 
+/// The root, /zookeeper, and the `quota` and `config` in there.
+constexpr std::uint64_t znodes_of_empty_tree = 4;
+
 finding no_backups(const ensemble_view& view) {
   const node_commands node(view, command_node(view));
   finding found{"backup-not-configured", severity::info, 0, "no backups are configured"};
@@ -78,29 +81,43 @@ void add_nodes_without_access(const ensemble_view& view, std::vector<finding>& o
   }
 }
 
+/// Nodes that have lost all disks bootstrap a new ensemble, to which their own backups are foreign.
+std::vector<remedy> remedies_for_foreign_repository(const ensemble_view& view, const backup::status& state, node_id id,
+                                                    const node_commands& node) {
+  const auto separate = remedy_for(state.archive.cause, id, node);
+  const remedy take_over{
+      "Only if the data of this ensemble replaces that of the other one: stop the other one, and take its repository "
+      "over. Its backups stay, but a restore then takes the data of this ensemble by default.",
+      node.for_node("backup now --take-over"),
+      {action::take_over_repository, {id}},
+      true};
+  if (!state.archive.base_name.empty()) return {separate, take_over};
+  const auto* leader = view.report_of(view.leader());
+  const bool is_empty = leader != nullptr && leader->is_complete() && leader->znodes <= znodes_of_empty_tree;
+  const remedy restore{
+      std::string("If these nodes have lost their data and started empty, restore it from the repository.") +
+          (is_empty ? "" : " Writes since that start are lost."),
+      node.for_node_with_input("restore --replace"),
+      {action::restore, {id}},
+      !is_empty};
+  return is_empty ? std::vector{restore, separate} : std::vector{separate, restore, take_over};
+}
+
 /// Nothing while the backups are current, and also before the first one is due.
-std::optional<finding> backup_failure(const backup::status& state, node_id id, const node_commands& node) {
+std::optional<finding> backup_failure(const ensemble_view& view, const backup::status& state, node_id id,
+                                      const node_commands& node) {
   const auto& archive = state.archive;
   const std::string attention = "backups need attention: ";
   finding found{"backup-failing", severity::warning};
   if (archive.unavailable) {
     found.level = severity::critical;
     found.summary = attention + "the repository is missing, unreadable, or belongs to another ensemble";
-    found.remedies.push_back(remedy_for(archive.cause, id, node));
-    if (archive.cause == backup::problem_kind::foreign_repository)
-      found.remedies.push_back(
-          {"If this ensemble replaces the other one, stop the other one and take its repository over. Its backups "
-           "stay.",
-           node.for_node("backup now --take-over")});
-    found.remedies.push_back({"If the repository is lost for good, start a new one.", node.for_node("backup init")});
-    // Nodes that have lost all disks bootstrap a new ensemble, to which their own backups are foreign.
-    if (archive.cause == backup::problem_kind::foreign_repository && archive.base_name.empty())
-      found.remedies.push_back(
-          {"If these nodes have lost their data and started empty, restore it from the repository. Writes since that "
-           "start are lost.",
-           node.for_node_with_input("restore --replace"),
-           {},
-           true});
+    if (archive.cause == backup::problem_kind::foreign_repository) {
+      found.remedies = remedies_for_foreign_repository(view, state, id, node);
+    } else {
+      found.remedies.push_back(remedy_for(archive.cause, id, node));
+      found.remedies.push_back({"If the repository is lost for good, start a new one.", node.for_node("backup init")});
+    }
   } else if (archive.damaged || archive.failed_verifications != 0) {
     found.summary = attention + "the newest backup has failed its restore test";
     found.remedies.push_back(
@@ -177,7 +194,7 @@ void diagnose_backups(const ensemble_view& view, std::vector<finding>& out) {
                             {"Backups resume once the ensemble has a leader.", "", {action::wait}});
     out.push_back(std::move(found));
   };
-  if (auto found = backup_failure(*state, id, node)) add(std::move(*found));
+  if (auto found = backup_failure(view, *state, id, node)) add(std::move(*found));
   if (state->late) add(late_backups(*state, id, node));
   if (state->archive.gaps != 0) out.push_back(archive_gap(*state, node));
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/members/addresses.hpp"
+#include "cluster/members/mismatch.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
@@ -13,10 +14,13 @@ namespace {
 
 bool runs_in_pod(const node_commands& node) { return node.deployed().started_by == deployment::kind::kubernetes; }
 
-std::string resync_command(const node_commands& node) {
+remedy resync(const ensemble_view& view, node_id id, std::string text) {
+  const node_commands node(view, id);
   // The request comes after the stop, so that a command that fails does not leave it for a later start.
   const auto request = node.on_node("touch " + node.data_dir() + "/resync");
-  return runs_in_pod(node) ? request + " && " + node.restart() : node.while_stopped(request);
+  return {std::move(text),
+          runs_in_pod(node) ? request + " && " + node.restart() : node.while_stopped(request),
+          {action::resync_node, {id}}};
 }
 
 finding fenced_node(const ensemble_view& view, const node_report& report) {
@@ -25,11 +29,11 @@ finding fenced_node(const ensemble_view& view, const node_report& report) {
   finding found{"node-fenced", severity::critical, report.id,
                 name + " does not serve, because a recovery or a restore has made a new ensemble with " +
                     node_text(report.fenced_by) + ". It still has its earlier data"};
-  found.remedies.push_back(
-      {"Run this on the machine of " + name +
-           ", so that it joins the new ensemble. Writes that the recovery has missed move to its folder `damaged`, "
-           "where `troupe diff` shows them.",
-       resync_command(node)});
+  found.remedies.push_back(resync(
+      view, report.id,
+      "Run this on the machine of " + name +
+          ", so that it joins the new ensemble. Writes that the recovery has missed move to its folder `damaged`, "
+          "where `troupe diff` shows them."));
   found.remedies.push_back(
       {"Only if the recovery was a mistake: stop all recovered nodes, which gives up their writes, and lift the fence.",
        node.on_node("rm " + node.data_dir() + "/fenced") + " && " + node.restart(),
@@ -48,17 +52,16 @@ std::optional<finding> forked_history(const ensemble_view& view, node_id id) {
     if (refuses(id, node.id) || refuses(node.id, id)) others.push_back(node.id);
   const bool is_outvoted = view.is_serving() || view.members.quorum(others);
   if (others.empty() || (!is_outvoted && view.report_of(id) == nullptr)) return std::nullopt;
-  const node_commands node(view, id);
   finding found{"history-forked", severity::warning, id,
                 "the history of " + node_text(id) + " has forked from that of " + nodes_text(others) +
                     ", so they refuse each other. One side runs on an abandoned copy, or was rolled back"};
   if (!is_outvoted)
     found.remedies.push_back({"Start all other voters. If no side then has a quorum, choose one with `troupe diff`."});
-  found.remedies.push_back(
-      {"Run this on the machine of " + node_text(id) +
-           ", so that it copies the data of the others. The writes that only this node has, even acknowledged ones, "
-           "stay out of the ensemble: they move to its folder `damaged`, where `troupe diff` shows them.",
-       resync_command(node)});
+  found.remedies.push_back(resync(
+      view, id,
+      "Run this on the machine of " + node_text(id) +
+          ", so that it copies the data of the others. The writes that only this node has, even acknowledged ones, "
+          "stay out of the ensemble: they move to its folder `damaged`, where `troupe diff` shows them."));
   return found;
 }
 
@@ -101,7 +104,8 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
     found.remedies.push_back(
         {"If this is a copy for tests, make it an ensemble of its own. The original is not affected.",
          runs_in_pod(node) ? node.for_node_with_input("recover")
-                           : node.while_stopped("troupe recover --data=" + node.data_dir() + " --in-place")});
+                           : node.while_stopped("troupe recover --data=" + node.data_dir() + " --in-place --use=data"),
+         {action::recover, {command_node(view)}}});
   }
   found.remedies.push_back(
       {"If it still belongs, list it in " + node.config_file() + ", and restart this node.", node.safe_restart()});
@@ -109,6 +113,39 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
 }
 
 }  // namespace
+
+bool is_foreign(const ensemble_view& view, node_id id) {
+  const auto* node = view.find(id);
+  return node != nullptr && view.is_down(id) && node->connection_problem.starts_with(zab::ensemble_mismatch);
+}
+
+remedy rejoin_foreign_node(const ensemble_view& view, node_id id) {
+  const auto name = node_text(id);
+  const auto& members = view.members.members;
+  // A drill or a recovered node serves too, while those that it cannot reach may be the real quorum.
+  const auto reached = std::ranges::count_if(members, [&](const zab::member& one) { return !view.is_down(one.id); });
+  if (view.is_serving() && 2 * reached > std::ssize(members) && !node_commands(view, view.leader()).deployed().is_drill)
+    return resync(view, id,
+                  "Run this on the machine of " + name +
+                      ", which has the data of another ensemble, so that it copies the data of this one. Its own data "
+                      "moves to its folder `damaged`.");
+  return {"Run `troupe status` on the machine of " + name +
+              ", which has the data of another ensemble. It shows whether that node serves, and else how it rejoins.",
+          "",
+          {action::inspect_node, {id}}};
+}
+
+std::optional<remedy> rejoin_quorum(const ensemble_view& view) {
+  std::vector<node_id> others;
+  for (const auto& node : view.nodes)
+    if (is_foreign(view, node.id) && !node.connection_problem.ends_with(zab::peer_has_not_served))
+      others.push_back(node.id);
+  if (others.empty() || !view.members.quorum(others)) return std::nullopt;
+  return resync(view, view.self,
+                "A quorum has the data of another ensemble: " + nodes_text(others) +
+                    ". If `troupe status` there shows that it serves, run this on the machine of " +
+                    node_text(view.self) + ", so that it joins. Its own data moves to its folder `damaged`.");
+}
 
 std::optional<finding> exclusion_of(const ensemble_view& view, node_id id) {
   const auto* report = view.report_of(id);

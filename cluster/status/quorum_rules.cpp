@@ -136,7 +136,7 @@ void add_offline_recovery(const ensemble_view& view, const electorate& voters, s
   if (node.shares_machine_with_all()) {
     to.push_back({condition + "make a new ensemble from the data that is left." + loss,
                   node.for_ensemble("down") + " && troupe recover" + all_data + options + " && " + node.start(),
-                  {},
+                  {action::recover, {newest->id}},
                   true});
     return;
   }
@@ -153,7 +153,7 @@ void add_offline_recovery(const ensemble_view& view, const electorate& voters, s
   to.push_back({condition + stopping + copying + "run this for " + node_text(newest->id) +
                     ", and start the other nodes with empty data directories." + loss,
                 node.on_node("troupe recover --data=" + node.data_dir() + copies + options),
-                {},
+                {action::recover, {newest->id}},
                 true});
 }
 
@@ -179,7 +179,7 @@ void add_recovery(const ensemble_view& view, const electorate& voters, std::vect
       {"Only if the missing data is gone for good: make the running nodes a new ensemble. The command prints its "
        "plan, and asks. Writes that were only in the missing data are lost, and all sessions expire.",
        node_commands(view, command_node(view)).for_node_with_input("recover"),
-       {},
+       {action::recover, {command_node(view)}},
        true});
 }
 
@@ -188,6 +188,11 @@ finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   finding found;
   found.summary = view.self != 0 ? node_text(view.self) + " is in contact with only " + count : count + " answer";
   found.summary += "; " + missing_text(view, voters);
+  // A recovery would make a second ensemble beside that quorum, and fence it.
+  if (auto rejoin = rejoin_quorum(view)) {
+    found.remedies.push_back(std::move(*rejoin));
+    return found;
+  }
   auto unknown = voters.missing;
   std::erase_if(unknown, [&](node_id id) { return view.report_of(id) != nullptr; });
   if (view.self != 0 && view.members.quorum(unknown) && !node_commands(view, view.self).shares_machine_with_all())
@@ -227,7 +232,10 @@ finding failed_bootstrap(const ensemble_view& view, const electorate& voters, di
     found.remedies.push_back(
         {"To bootstrap a new ensemble, mark every node as new, as this does for " + node_text(command_node(view)) + ".",
          node.on_node("touch " + node.data_dir() + "/new") + " && " + node.restart()});
-    found.remedies.push_back({"If all data is lost, restore a backup.", node.for_node_with_input("restore"), {}, true});
+    found.remedies.push_back({"If all data is lost, restore a backup.",
+                              node.for_node_with_input("restore"),
+                              {action::restore, {command_node(view)}},
+                              true});
   } else {
     found.summary = "a peer has data of an existing ensemble that the voters present lack";
     found.remedies.push_back({"Check that `members` lists all nodes, and start them with their data."});
@@ -329,7 +337,7 @@ void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters
 finding node_down(const ensemble_view& view, node_id id) {
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
-  if (view.report_of(id) != nullptr) return found;
+  if (view.report_of(id) != nullptr || is_foreign(view, id)) return found;
   if (process_of(view, id) == process_state::unknown && may_listen(view, id))
     found.remedies.push_back(restart_hanging_node(view, id));
   if (!view.is_serving() && view.is_mirroring()) {  // Mirrors refuse membership changes.
@@ -455,6 +463,8 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
   for (const auto id : ids) {
     if (const auto excluded = exclusion_of(view, id))
       to.push_back(excluded->remedies.front());
+    else if (is_foreign(view, id))
+      to.push_back(rejoin_foreign_node(view, id));
     else if (is_outgrown(view, id) && view.is_down(id))
       to.push_back(raise_memory(view, id));
     else if (process_of(view, id) == process_state::hangs)

@@ -30,6 +30,11 @@ enum class action : std::uint8_t {
   add_voter,
   equalize_votes,
   repair_repository,
+  inspect_node,  ///< `troupe status` on the machine of that node has the remedy
+  resync_node,
+  recover,
+  restore,
+  take_over_repository,
 };
 
 struct remedy_step {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/status/findings.hpp"
+#include "persistence/directory/small_files.hpp"
 
 namespace troupe::sim {
 
@@ -31,7 +32,12 @@ std::string counter_of(action what) {
                              "promote observer",
                              "add voter",
                              "equalize votes",
-                             "repair repository"};
+                             "repair repository",
+                             "inspect node",
+                             "resync node",
+                             "recover",
+                             "restore",
+                             "take over repository"};
   return std::string("remedy: ") + names.at(static_cast<std::size_t>(what));
 }
 
@@ -113,6 +119,15 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
       repository_->end_faults();
       return had_outage;
     }
+    case action::resync_node:
+      nodes_.crash(one.id, false);
+      one.on_disk.medium().replace(small_storage(one.id).directory / persistence::resync_file, "");
+      restart(one);
+      return true;
+    case action::inspect_node:
+    case action::recover:
+    case action::restore:
+    case action::take_over_repository:
     case action::decide:
     case action::wait:
     case action::repair_network:
