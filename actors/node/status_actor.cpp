@@ -136,6 +136,8 @@ void status_actor::on_replication_state(msg::replication_state& now) {
 void status_actor::on_reload(const msg::listed_members& file) {
   listed_ = file.members;
   edits_.on_reload(followed_list(file));
+  // `troupe member sync` marks an unchanged file as edited.
+  if (const auto stored = env_.listed_fingerprint(); stored == "") edits_ = {config_.id, followed_list(file), stored};
   // An edit that only catches up with the membership must be over before the operator's next `troupe member`.
   if (local_) compare_file(*local_);
 }

@@ -197,9 +197,7 @@ finding outdated_members(const ensemble_view& view, node_id id) {
   auto files = followed_files(view);
   for (auto& file : files) file.edited = file.node == id;
   if (plan_of(view, files).next.members.empty()) return found;
-  const node_commands node(view, id);
-  found.remedies.push_back({"If the files are right, mark this one as edited. The ensemble then follows them.",
-                            node.safe_restart(node.on_node("truncate -s 0 " + node.data_dir() + "/log/listed"))});
+  found.remedies.push_back({"If the files are right, apply them.", node_commands(view, id).for_node("member sync")});
   return found;
 }
 

@@ -108,13 +108,7 @@ class StandbySite(Scenario):
         self.assertIn("/first/0", harness.run("tree", f"--data={sites.data(1)}/troupe/damaged")[1])
 
         writer.wait_for_more()
-        if has_reconfig:
-            self.follow_manual("Fail back", standby, "--auth=" + zoo_servers.SUPERUSER)
-        else:
-            runbook = Runbook("standby.md", "Fail back", sites.directory, {"DATA-DIR": sites.data(second[-1]) / "troupe"})
-            runbook.run(runbook.quoted("truncate"))
-            sites.stop(second[-1])
-            sites.start(second[-1])
+        self.follow_manual("Fail back", standby, "--auth=" + zoo_servers.SUPERUSER if has_reconfig else "")
         sites.wait_for(lambda: all(sites.mode(node) == "observer" for node in second), "the second site observes")
         writer.wait_for_more()
         written = writer.finish()

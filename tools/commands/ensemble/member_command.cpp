@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
+#include <fstream>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -17,14 +19,18 @@
 #include "cluster/members/member_change.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/member_sync.hpp"
+#include "cluster/members/members_file.hpp"
 #include "cluster/members/members_record.hpp"
 #include "cluster/status/wording.hpp"
-#include "persistence/directory/directory_state.hpp"
+#include "persistence/directory/pause.hpp"
+#include "persistence/directory/small_files.hpp"
+#include "persistence/store/volume.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/node/process.hpp"
 
 namespace troupe::tools {
 
@@ -257,20 +263,48 @@ class same_ensemble_check {
   std::map<std::string, std::set<node_id>> served_;
 };
 
+/// For a command that may not reconfigure the ensemble. False if no node that follows this file runs on this machine.
+bool ask_node_to_apply_file(const node_config& config) {
+  if (!config.members_from_file || !persistence::is_used_by_node(config.data_dir)) return false;
+  const auto pid = read_pid(config.data_dir / "lock");
+  std::string program;
+  std::ifstream("/proc/" + std::to_string(pid) + "/comm") >> program;
+  if (program != "troupe") return false;  // The node runs in another container.
+  const auto mark = config.data_dir / persistence::listed_file;
+  persistence::system_volume().replace(mark, "");
+  persistence::system_volume().give_to_owner(mark);
+  if (::kill(pid, SIGHUP) != 0) throw usage_error("member sync: cannot reload the node; run the command as its user");
+  return true;
+}
+
 /// Returns the obstacle that may pass, or nothing after success. Throws usage_error if another attempt would not help.
-std::optional<std::string> try_sync(const member_options& o, const client_options& server,
-                                    const members::member_sync& sync, same_ensemble_check& check) try {
+std::optional<std::string> try_sync(const member_options& o, const client_options& server, const node_config& config,
+                                    same_ensemble_check& check, bool& is_left_to_nodes) try {
   check.run();
   client to(server);
   const auto now = members_of(to);
   check.run();  // The server that has answered may have started after the first run.
-  const auto plan = sync.plan(now);
+  if (is_left_to_nodes) {
+    if (!members::has_same_members(config.membership(), now))
+      return "the ensemble has not followed the file yet: `troupe status` shows what it waits for";
+    print_members(now);
+    return std::nullopt;
+  }
+  const auto plan = members::member_sync(config.membership().members, o.remove_only).plan(now);
+  const auto leave_to_nodes = [&](const std::string& refusal) {
+    if (o.remove_only || o.dry_run || !ask_node_to_apply_file(config))
+      throw usage_error("nothing was changed: " + refusal);
+    is_left_to_nodes = true;
+    return "the node has reloaded its file, which the ensemble now follows";
+  };
+  // Without reconfig, only the files can change an address.
+  if (!plan.refusal.empty() && !config.reconfig) return leave_to_nodes(plan.refusal);
   if (!plan.refusal.empty()) throw usage_error("nothing was changed: " + plan.refusal);
   if (!plan.is_done() && !o.dry_run) {
     const auto error =
         call(to, zkclient::requests::reconfig("", "", members::to_lines(plan.members), now.version)).error;
-    if (error == zk::err::no_auth || error == zk::err::bad_arguments || error == commit::reconfig_disabled)
-      throw usage_error("nothing was changed: " + why_refused(error));
+    if (error == zk::err::no_auth || error == commit::reconfig_disabled) return leave_to_nodes(why_refused(error));
+    if (error == zk::err::bad_arguments) throw usage_error("nothing was changed: " + why_refused(error));
     if (error == zk::err::new_config_no_quorum && !plan.added.empty())
       return status::nodes_text(plan.added) +
              " must be in sync, and so must a quorum of the new voters: start the nodes that the leader's server log "
@@ -291,13 +325,13 @@ int sync_members(const member_options& o) {
   const auto config = config_of(o.where.node);
   if (config.members.empty())
     throw usage_error(o.where.node.file().string() + ": has no `members`; list the wanted members there");
-  const members::member_sync sync(config.membership().members, o.remove_only);
+  bool is_left_to_nodes = false;
   parse_servers(o.where.servers);  // Waiting does not cure a malformed address.
   const auto server = o.where.connection();
   const auto deadline = steady::now() + std::chrono::seconds(o.patience_s);
   std::string reported;
   same_ensemble_check check(server);
-  while (const auto obstacle = try_sync(o, server, sync, check)) {
+  while (const auto obstacle = try_sync(o, server, config, check, is_left_to_nodes)) {
     if (steady::now() >= deadline)
       throw std::runtime_error(*obstacle + "\nthe membership was not confirmed within " + std::to_string(o.patience_s) +
                                " seconds; run the command again");
