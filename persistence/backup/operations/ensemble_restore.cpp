@@ -82,7 +82,7 @@ std::size_t count_ephemerals(const tree::database& restored) {
 
 /// Nothing if the directory has no data of a node.
 std::optional<replaced_data> inspect_replaced(environment& env, const std::filesystem::path& directory) try {
-  const auto& files = env.medium_of(directory);
+  auto& files = env.medium_of(directory);
   if (!persistence::read_directory(directory, files).has_data()) return std::nullopt;
   return replaced_data{directory, node_log(env.open_node(directory)).last()};
 } catch (const std::runtime_error& e) {

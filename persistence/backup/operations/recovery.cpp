@@ -64,7 +64,7 @@ std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
                                                           const progress& told) {
   auto directories = named;
   const auto has_files = [&](const std::filesystem::path& data) {
-    const auto& files = env.medium_of(data);
+    auto& files = env.medium_of(data);
     return persistence::read_directory(data, files).has_data();
   };
   for (const auto& directory : named) {
