@@ -81,6 +81,10 @@ void add_nodes_without_access(const ensemble_view& view, std::vector<finding>& o
   }
 }
 
+remedy start_repository(const node_commands& node) {
+  return {"If the repository is lost for good, start a new one.", node.for_node("backup init")};
+}
+
 /// Nodes that have lost all disks bootstrap a new ensemble, to which their own backups are foreign.
 std::vector<remedy> remedies_for_foreign_repository(const ensemble_view& view, const backup::status& state, node_id id,
                                                     const node_commands& node) {
@@ -91,7 +95,7 @@ std::vector<remedy> remedies_for_foreign_repository(const ensemble_view& view, c
       node.for_node("backup now --take-over"),
       {action::take_over_repository, {id}},
       true};
-  if (!state.archive.base_name.empty()) return {separate, take_over};
+  if (!state.archive.base_name.empty()) return {separate, start_repository(node), take_over};
   const auto* leader = view.report_of(view.leader());
   const bool is_empty = leader != nullptr && leader->is_complete() && leader->znodes <= znodes_of_empty_tree;
   const remedy restore{
@@ -116,7 +120,7 @@ std::optional<finding> backup_failure(const ensemble_view& view, const backup::s
       found.remedies = remedies_for_foreign_repository(view, state, id, node);
     } else {
       found.remedies.push_back(remedy_for(archive.cause, id, node));
-      found.remedies.push_back({"If the repository is lost for good, start a new one.", node.for_node("backup init")});
+      found.remedies.push_back(start_repository(node));
     }
   } else if (archive.damaged || archive.failed_verifications != 0) {
     found.summary = attention + "the newest backup has failed its restore test";
