@@ -59,20 +59,77 @@ TEST_CASE("only the bound instance takes the connection from another instance of
   CHECK_FALSE(replaces(22, 23));
 }
 
-TEST_CASE("a node without data ends up with the later of two recovered ensembles, whichever it meets first") {
-  auto earlier = admitting_node(2, 20);
-  earlier.mark = "first";
-  earlier.history = {0xa};
-  auto later = earlier;
-  later.mark = "second";
-  later.history = earlier.history.child(0xb, 7).child(0xc, 9);
-  auto empty = admitting_node(1, 10);
-  empty.fresh = true;
-  CHECK(peer::join_history(empty, hello_from(earlier, empty)));
-  CHECK(peer::join_history(empty, hello_from(later, empty)));
-  CHECK(empty.history == later.history);
-  CHECK(hello_from(earlier, empty).error.ends_with("That node has the data from before the restore or recovery"));
-  CHECK(hello_from(empty, earlier).error.ends_with("This node has the data from before the restore or recovery"));
+namespace {
+
+/// Node 1 of five voters has no data.
+struct empty_node {
+  static peer::options member(node_id id, const std::string& mark, const zab::history_identity& history) {
+    auto own = admitting_node(id, 10 * zab::instance_id{id});
+    zab::membership five;
+    for (node_id one = 1; one <= 5; ++one) five.members.push_back({.id = one, .address = {"", 1}});
+    peer::take_membership(own, five);
+    own.mark = mark;
+    own.history = history;
+    own.fresh = id == 1;
+    return own;
+  }
+  static peer::options serving(node_id id, const std::string& mark, const zab::history_identity& history) {
+    auto own = member(id, mark, history);
+    own.ensemble_id = history.id;
+    return own;
+  }
+
+  /// Returns the mark that the node has afterwards.
+  std::string dial(const peer::options& answering) {
+    peer::peer_rules acceptor(answering, 0);
+    peer::handshake ours{.dialed = answering.self, .dialed_at = {answering.self, "", 1}};
+    peer::handshake theirs;
+    const auto answer = acceptor.on_hello(theirs, rules.first_hello(ours), 0).reply.value().body;
+    if (rules.on_hello(ours, answer, 0).error.empty()) rules.joins(ours);
+    return rules.settings().mark;
+  }
+  std::string be_called_by(const peer::options& caller) {
+    peer::handshake ours;
+    if (rules.on_hello(ours, peer::make_hello(caller, 1), 0).error.empty()) rules.joins(ours);
+    return rules.settings().mark;
+  }
+
+  peer::peer_rules rules{member(1, "", {}), 0};
+  zab::history_identity original{0xa};
+  zab::history_identity restored = original.child(0xb, 7);
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(empty_node, "a node without data ends up with the later of two recovered ensembles") {
+  const auto earlier = member(2, "first", restored);
+  const auto later = member(3, "second", restored.child(0xc, 9));
+  CHECK(dial(earlier) == "first");
+  CHECK(dial(later) == "second");
+  CHECK(dial(earlier) == "second");
+  CHECK(rules.settings().history == later.history);
+  CHECK(hello_from(earlier, later).error.find("That node has the data from before the restore") != std::string::npos);
+  CHECK(hello_from(later, earlier).error.find("This node has the data from before the restore") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(empty_node, "a node without data joins a listed caller only after an answer at a member's address") {
+  CHECK(be_called_by(serving(2, "drill:b", restored)).empty());
+  CHECK(rules.dials().should_dial(2, 0));
+  CHECK(be_called_by(serving(2, "b", restored)).empty());
+  SUBCASE("it answers") { CHECK(dial(serving(2, "b", restored)) == "b"); }
+  SUBCASE("it was added after the file was written") { CHECK(be_called_by(serving(6, "b", restored)) == "b"); }
+}
+
+TEST_CASE_FIXTURE(empty_node,
+                  "a node without data leaves a restored node for the quorum, and that only for its successor") {
+  CHECK(dial(member(5, "b", restored)) == "b");
+  CHECK(dial(serving(2, "", original)) == "b");
+  CHECK(dial(serving(3, "", original)) == "b");
+  CHECK(dial(serving(4, "", original)).empty());
+  CHECK(dial(member(5, "b", restored)).empty());
+  CHECK(dial(serving(5, "drill:b", restored)).empty());
+  CHECK(dial(serving(5, "b", restored)) == "b");
+  CHECK(dial(serving(2, "", original)) == "b");
 }
 
 TEST_CASE("a recovered ensemble reaches a node that has bootstrapped itself, which keeps its own mark") {

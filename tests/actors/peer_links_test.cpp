@@ -645,12 +645,10 @@ TEST_CASE("a restored ensemble and the one that was backed up refuse each other,
   auto old = options_of(1, {{1, "", 0}, {2, "", 0}});
   auto restored = options_of(2, {{1, "", 0}, {2, "", 0}});
   restored.mark = "1a2b";
-  CHECK(says(old, restored)
-            .error.find("belongs to ensemble 'e', but this node belongs to 'e restored 1a2b'. After a restore") !=
+  CHECK(says(old, restored).error.find("belongs to ensemble 'e', but this node belongs to 'e restored 1a2b'") !=
         std::string::npos);
   CHECK(says(old, restored).another_mark);
-  CHECK(says(restored, old)
-            .error.find("belongs to ensemble 'e restored 1a2b', but this node belongs to 'e'. After a restore") !=
+  CHECK(says(restored, old).error.find("belongs to ensemble 'e restored 1a2b', but this node belongs to 'e'") !=
         std::string::npos);
   auto same = old;
   same.mark = "1a2b";

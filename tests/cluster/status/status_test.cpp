@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <set>
 
+#include "cluster/members/mismatch.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/findings.hpp"
@@ -96,6 +98,60 @@ TEST_CASE("a voter that is down costs three nodes their fault tolerance, but not
   five.stop(2);
   CHECK(five.ids() == names{"node-down"});
   CHECK(safe_to_stop(five.view, 1).safe);
+}
+
+TEST_CASE("only a minority is told to give up its data for another ensemble") {
+  scene s;
+  const auto refuse = [&](node_id id, std::string_view suffix = "") {
+    s.stop(id);
+    s.view.find(id)->connection_problem = std::string(zab::ensemble_mismatch).append(suffix);
+  };
+  std::set<node_id> expected;
+  SUBCASE("seen from the quorum") {
+    refuse(2);
+    expected = {2};
+  }
+  SUBCASE("seen from the minority") {
+    refuse(2);
+    refuse(3);
+    s.lose_leader();
+    expected = {1};
+    CHECK(s.first().remedies.size() == 1);
+  }
+  SUBCASE("the others were restored, and have not served") {
+    refuse(2, zab::peer_has_not_served);
+    refuse(3, zab::peer_has_not_served);
+    s.lose_leader();
+  }
+  SUBCASE("a recovered node serves by itself") {
+    refuse(2);
+    refuse(3);
+    s.report(1).role = node_role::leader;
+    s.report(1).leader = 1;
+    s.view.members.members[1].observer = s.view.members.members[2].observer = true;
+    CHECK(s.first().remedies.at(0).step.what == action::inspect_node);
+  }
+  std::set<node_id> told;
+  for (const auto& found : diagnose(s.view))
+    for (const auto& one : found.remedies)
+      if (one.step.what == action::resync_node) told.insert(one.step.nodes.at(0));
+  CHECK(told == expected);
+}
+
+TEST_CASE("beside the backups of another ensemble, an empty tree is restored, and a take-over comes last") {
+  scene s;
+  s.backups().archive.unavailable = true;
+  s.backups().archive.cause = backup::problem_kind::foreign_repository;
+  s.report(2).backups = s.report(3).backups = s.backups();
+  const auto steps = [&] {
+    std::vector<action> all;
+    for (const auto& one : s.first().remedies) all.push_back(one.step.what);
+    return all;
+  };
+  s.leader().znodes = 4;
+  CHECK(steps() == std::vector{action::restore, action::decide});
+  s.leader().znodes = 5;
+  CHECK(steps() == std::vector{action::decide, action::restore, action::take_over_repository});
 }
 
 TEST_CASE("the leader is not safe to stop while its followers cannot rely on their connection") {
