@@ -10,8 +10,8 @@ namespace troupe::status {
 
 namespace {
 
-/// The root, /zookeeper, and the `quota` and `config` in there.
-constexpr std::uint64_t znodes_of_empty_tree = 4;
+/// /zookeeper with its `quota` and `config`, and the root, which ZooKeeper's count has twice.
+constexpr std::uint64_t znodes_of_empty_tree = 5;
 
 finding no_backups(const ensemble_view& view) {
   const node_commands node(view, command_node(view));

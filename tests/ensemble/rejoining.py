@@ -39,7 +39,7 @@ class Rejoining(ChangingTest):
         return e
 
     def resync(self, node):
-        self.ensemble.stop(node)
+        """For a stopped node."""
         pathlib.Path(self.ensemble.data(node), "resync").touch()
         self.ensemble.start(node)
 
@@ -58,6 +58,7 @@ class Rejoining(ChangingTest):
 
     def test_resync_brings_back_a_node_that_was_restored_by_itself(self):
         e = self.restore_node_3_by_itself()
+        e.stop(3)
         self.resync(3)
         self.check_one_tree((1, 2, 3), "/kept", "/later")
         self.assertIn("/kept", e.tool("tree", f"--data={e.data(3)}/damaged"))
@@ -94,7 +95,7 @@ class Rejoining(ChangingTest):
             e.wipe(node)
         e.start(1, 2, 3)
         remedies = wait_for_finding(self.file(1), "backup-failing", "another ensemble")["remedies"]
-        self.assertIn("troupe restore --replace", remedies[0]["command"])
+        self.assertIn("troupe restore --replace", remedies[0]["command"], remedies)
         self.assertNotIn("--take-over", json.dumps(remedies))
         programs = self.enterContext(tempfile.TemporaryDirectory())
         os.symlink(os.path.abspath(shutil.which(harness.EXECUTABLE)), os.path.join(programs, "troupe"))

@@ -148,9 +148,9 @@ TEST_CASE("beside the backups of another ensemble, an empty tree is restored, an
     for (const auto& one : s.first().remedies) all.push_back(one.step.what);
     return all;
   };
-  s.leader().znodes = 4;
-  CHECK(steps() == std::vector{action::restore, action::decide});
   s.leader().znodes = 5;
+  CHECK(steps() == std::vector{action::restore, action::decide});
+  s.leader().znodes = 6;
   CHECK(steps() == std::vector{action::decide, action::restore, action::take_over_repository});
 }
 
