@@ -190,7 +190,8 @@ finding outdated_members(const ensemble_view& view, node_id id) {
     found.remedies.push_back(
         {"If " + node_text(one.id) + " has moved to the address in its file, record that.",
          node_commands(view, command_node(view))
-             .for_ensemble("member address " + std::to_string(one.id) + " " + shell_word(report->listed_at.text()))});
+             .for_ensemble("member address " + std::to_string(one.id) + " " + shell_word(report->listed_at.text())),
+         {action::record_address, {one.id}}});
   }
   found.remedies.push_back(write_members(view, id, view.members));
   found.remedies.back().step = {action::update_members_file, {id}};

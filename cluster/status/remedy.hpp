@@ -30,7 +30,8 @@ enum class action : std::uint8_t {
   add_voter,
   equalize_votes,
   repair_repository,
-  inspect_node,  ///< `troupe status` on the machine of that node has the remedy
+  record_address,  ///< if the node runs at the address in its file
+  inspect_node,    ///< `troupe status` on the machine of that node has the remedy
   resync_node,
   recover,
   restore,

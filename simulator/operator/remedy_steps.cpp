@@ -33,6 +33,7 @@ std::string counter_of(action what) {
                              "add voter",
                              "equalize votes",
                              "repair repository",
+                             "record address",
                              "inspect node",
                              "resync node",
                              "recover",
@@ -101,6 +102,13 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
     case action::renew_certificate:
       one.stats->certificate_ends_s = 0;
       return std::exchange(one.certificate_expires_s, 0) != 0;
+    case action::record_address:
+      if (const auto listed = view.report_of(one.id)->listed_at; listed.host == one.host) {
+        auto members = nodes_.membership().members;
+        std::ranges::find(members, one.id, &zab::member::id)->address = listed;
+        return nodes_.reconfigure(members);
+      }
+      [[fallthrough]];  // The node has not moved, so its file is out of date.
     case action::update_members_file:
       one.file.members = view.members.members;
       nodes_.reload(one.id);

@@ -154,6 +154,14 @@ TEST_CASE("beside the backups of another ensemble, an empty tree is restored, an
   CHECK(steps() == std::vector{action::decide, action::restore, action::take_over_repository});
 }
 
+TEST_CASE("the remedy for a node that serves with another host in its file has a step that a program can take") {
+  scene s;
+  s.report(2).members_file_differs = true;
+  s.report(2).listed_at = {"elsewhere", 2681};
+  CHECK(s.first().id == "members-differ");
+  CHECK(s.first().remedies.at(0).step == remedy_step{action::record_address, {2}});
+}
+
 TEST_CASE("the leader is not safe to stop while its followers cannot rely on their connection") {
   scene s;
   SUBCASE("down") {
