@@ -38,6 +38,12 @@ const std::string* proven_secret(const options& own, const proving& how, const s
   return found == own.more_secrets.end() ? nullptr : &*found;
 }
 
+/// Only a member has an address at which a replaced machine could prove that it is back. A peer with a later membership may be one.
+bool is_retired_stranger(const options& own, const hello_result& peer) {
+  return own.instances.is_retired(peer.instance) && find_member(own.members, peer.from) == nullptr &&
+         peer.members_version <= own.members_version;
+}
+
 const std::string* secret_of_acceptor(const options& own, const handshake& state) {
   const auto& theirs = state.said.secret;
   auto proofs = theirs.more_proofs;
@@ -137,7 +143,8 @@ std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
 }
 
 bool peer_rules::is_replaced(const handshake& open) const {
-  return options_.instances.is_retired(open.said.instance) && is_misplaced(open.said);
+  return is_retired_stranger(options_, open.said) ||
+         (options_.instances.is_retired(open.said.instance) && is_misplaced(open.said));
 }
 
 bool peer_rules::is_misplaced(const hello_result& peer) const {
@@ -159,6 +166,10 @@ std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms)
   if (said.expects_us_at.port != 0)
     return fmt::format("node {} accepts the data directory of this node only if it answers at {}", said.from,
                        said.expects_us_at.text());
+  if (is_retired_stranger(options_, said))
+    return fmt::format(
+        "node {} is not a member, and runs on a data directory that was replaced; stop it, or empty that directory",
+        said.from);
   if (!is_misplaced(said)) return {};
   const auto* member = find_member(options_.members, said.from);
   said.expected_at = {member->host, member->port};

@@ -47,6 +47,18 @@ TEST_CASE("another directory of a member is accepted once it has answered at the
   }
 }
 
+TEST_CASE("a replaced machine stays out after its id has been removed from the members") {
+  auto own = admitting_node(1, 10);
+  own.ensemble_level = known_level;
+  own.members.pop_back();
+  own.instances = {{}, {20}};
+  for (const zab::instance_id instance : {20, 22}) {
+    peer::peer_rules member(own, 0);
+    peer::peer_rules other(admitting_node(2, instance), 0);
+    CHECK(dial_succeeds(other, member) == (instance == 22));
+  }
+}
+
 TEST_CASE("only the bound instance takes the connection from another instance of its node") {
   auto member = admitting_node(1, 10);
   member.instances.bind({2, 21});
