@@ -1,5 +1,6 @@
 #include "cluster/zab/introductions.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -82,7 +83,7 @@ void introductions::introduce_to_all(effects& fx) const {
 introductions::outcome introductions::on_introduction(node_id from, const introduction& said, std::int64_t now_ms,
                                                       effects& fx) {
   const auto theirs = members::read_members(said.members).value().members;  // decode_message has checked the record
-  const auto result = judge(said, theirs);
+  const auto result = must_hear_others(theirs, now_ms) ? outcome::premature : judge(said, theirs);
   if (!is_refusal(result)) on_accepted(from);
   switch (result) {
     case outcome::nothing_new:
@@ -103,6 +104,9 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
     case outcome::forked:
     case outcome::ahead_of_leader:
       note_refusal(from, result, now_ms);
+      break;
+    case outcome::premature:
+      fx.log.push_back("waiting for the other nodes in `members` before joining the single node " + ids_text(theirs));
       break;
     case outcome::data_is_obsolete:
       give_up_data(from, theirs, fx);
@@ -159,6 +163,15 @@ bool introductions::cannot_join(const ensemble_identity& theirs) const {
   const auto& proposed = self_.members.logged().identity;
   if (proposed.id != 0 && epoch_of(proposed.since) >= epoch_of(theirs.since)) return true;
   return self_.committed_here() >= theirs.since || decides_alone();
+}
+
+/// A single node that is to be grown looks like a stray, until the other nodes in our file have had the time to say otherwise.
+bool introductions::must_hear_others(const membership& theirs, std::int64_t now_ms) const {
+  const auto is_absent = [&](const member& one) {
+    return one.id != self_.id() && theirs.find(one.id) == nullptr && !self_.links.test(one.id);
+  };
+  return theirs.is_provisional() && self_.log.last() == 0 && now_ms < self_.settings.callers_expected_until_ms &&
+         std::ranges::any_of(self_.members.logged().members, is_absent);
 }
 
 bool introductions::decides_alone() const {

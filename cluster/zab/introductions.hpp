@@ -38,10 +38,12 @@ class introductions {
     foreign,            ///< The peer belongs to another ensemble: its link must be dropped.
     forked,             ///< Each side has committed what the other lacks: likewise.
     ahead_of_leader,    ///< Likewise. Either the peer is a fork, or this leader is about to find that it has no quorum.
+    premature,          ///< Likewise, for now: the peer's ensemble may be a stray, which an absent node would expose.
     data_is_obsolete    ///< The node stops, sets its data aside and rejoins.
   };
   static bool is_refusal(outcome one) {
-    return one == outcome::foreign || one == outcome::forked || one == outcome::ahead_of_leader;
+    return one == outcome::foreign || one == outcome::forked || one == outcome::ahead_of_leader ||
+           one == outcome::premature;
   }
   outcome on_introduction(node_id from, const introduction&, std::int64_t now_ms, effects&);
   /// The node whose announcement the last introduction has shown to be a stray's. Its link must be dropped. 0: none.
@@ -59,6 +61,7 @@ class introductions {
   outcome judge(const introduction&, const membership& theirs) const;
   std::optional<outcome> find_conflict(const introduction&, const membership& theirs) const;
   bool cannot_join(const ensemble_identity& theirs) const;
+  bool must_hear_others(const membership& theirs, std::int64_t now_ms) const;
   bool decides_alone() const;
   void warn_of_foreign(node_id from, const ensemble_identity& theirs, std::int64_t now_ms, effects&);
   void give_up_data(node_id from, const membership& theirs, effects&) const;

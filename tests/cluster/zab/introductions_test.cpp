@@ -219,6 +219,21 @@ TEST_CASE("a new node does not join a member that has bootstrapped itself, which
   }
 }
 
+TEST_CASE("a new node joins a single node only when the others in its file are there, or have had the time to call") {
+  auto settings = node::settings(3, 3);
+  settings.callers_expected_until_ms = 3000;
+  node newcomer(3, 3);
+  newcomer.peer = zab_peer(settings, {}, 0);
+  bool joins = true;
+  SUBCASE("node 2 is absent") { joins = false; }
+  SUBCASE("node 2 has no data either") { newcomer.link(2); }
+  SUBCASE("node 2 has not called in time") { newcomer.now_ms = 3000; }
+  newcomer.link(1);
+  newcomer.hear(1, 0, introduction{founding({{1}}, younger_ensemble), true});
+  CHECK(newcomer.dropped(1) != joins);
+  CHECK((newcomer.peer.members().identity.id == younger_ensemble.id) == joins);
+}
+
 TEST_CASE("a node that has followed such a member gives way with it") {
   node follower(5, 5, log_with(founding({{1}}, younger_ensemble)));
   follower.link(2);
