@@ -14,42 +14,25 @@ namespace troupe::backup {
 
 namespace {
 
-constexpr std::string_view before_zxid = "-at-";
-constexpr std::string_view before_series = "-in-";
-
 epoch_t last_epoch_of(const contents& all, const manifest& base) {
   // Clients have also seen the transactions after a gap.
   return std::max(base.epoch, epoch_of(base.name == all.bases.back().name ? all.last_listed() : all.end_of(base)));
 }
 
-std::optional<zxid_t> zxid_in_mark(std::string_view mark) {
-  const auto begin = mark.find(before_zxid);
-  if (begin == std::string_view::npos) return {};
-  mark.remove_prefix(begin + before_zxid.size());
-  return mark.starts_with("0x") ? parse_hex(mark.substr(0, mark.find('-'))) : std::nullopt;
-}
-
-/// After a fork a zxid no longer names one transaction, so the mark also has the counter of the series.
-std::string series_in_mark(series_id series) { return std::string(before_series) + to_hex_digits(series >> 32); }
-
-series_id requested_series(const contents& all, const restore_request& request) {
+series_id requested_series(const contents& all, const restore_request& request, const restore_id& id) {
   auto series = request.base_name.empty() ? series_of_timeline(all, request.timeline) : series_of(request.base_name);
-  if (!zxid_in_mark(request.mark) || request.mark.find(before_series) == std::string::npos) return series;
-  const auto is_marked = [&](series_id one) {
-    return request.mark.find(series_in_mark(one).append(before_zxid)) != std::string::npos;
-  };
+  if (!id.series) return series;
   for (const auto& base : all.every_base())
-    if (!is_marked(series)) series = series_of(base.name);
-  if (!is_marked(series))
-    throw invalid_request("the repository no longer has the timeline of the mark " + request.mark +
+    if (series >> 32 != id.series) series = series_of(base.name);
+  if (series >> 32 != id.series)
+    throw invalid_request("the repository no longer has the timeline of the restore id " + id.text() +
                           "; start this node on an empty data-dir");
   return series;
 }
 
-void require_older_than_mark(const contents& all, const manifest& base, const std::string& mark) {
-  const auto epoch = epoch_in_mark(mark);
-  if (epoch && *epoch <= last_epoch_of(all, base))
-    throw invalid_request("the backup " + base.name + " is younger than the mark " + mark +
+void require_older_than_id(const contents& all, const manifest& base, const restore_id& id) {
+  if (id.epoch && *id.epoch <= last_epoch_of(all, base))
+    throw invalid_request("the backup " + base.name + " is younger than the restore id " + id.text() +
                           ": that ensemble runs already; start this node on an empty data-dir");
 }
 
@@ -92,20 +75,20 @@ std::optional<replaced_data> inspect_replaced(environment& env, const std::files
 }  // namespace
 
 ensemble_restore::ensemble_restore(environment& env, restore_request request)
-    : env_(env), request_(std::move(request)), requested_(request_.when) {
+    : env_(env), request_(std::move(request)), id_(parse_restore_id(request_.mark)), requested_(request_.when) {
   request_.when.known_archived = known_archived_zxid(env, request_.configured_data);
   all_ = list_known_repository(env, request_.configured_data,
                                request_.when.allow_gap || !request_.base_name.empty() || !request_.timeline.empty());
-  if (request_.drill && !request_.mark.empty() && !is_drill(request_.mark))
-    throw invalid_request("the mark " + request_.mark +
-                          " is not that of a drill; use the mark that the first `restore --drill` printed");
-  const auto series = requested_series(all_, request_);
+  if (request_.drill && !request_.mark.empty() && !id_.drill)
+    throw invalid_request("the restore id " + request_.mark +
+                          " is not that of a drill; use the id that the first `restore --drill` printed");
+  const auto series = requested_series(all_, request_, id_);
   if (series != all_.series) {
     all_ = all_.of_series(series);
     std::erase_if(all_.unreadable, [&](const auto& problem) { return series_of(problem.first) != series; });
     request_.when.known_archived = 0;
   }
-  const auto marked = zxid_in_mark(request_.mark);
+  const auto marked = id_.zxid;
   if (!request_.timeline.empty()) {
     const auto when = marked ? moment{.zxid = marked, .allow_gap = !request_.logs.empty()} : archived_moment();
     request_.base_name = base_on_timeline(all_, request_.timeline, when).name;
@@ -123,7 +106,7 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
           hint);
   }
   if (request_.into.empty()) return;
-  require_older_than_mark(all_, base_, request_.mark);
+  require_older_than_id(all_, base_, id_);
   for (const auto& directory : request_.into) {
     if (!request_.node_runs) env.require_usable(directory, request_.replace);
     if (request_.mark.empty() ||
@@ -139,11 +122,11 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
 void ensemble_restore::follow_mark(zxid_t marked) {
   auto& when = request_.when;
   if (when.zxid && *when.zxid < marked)
-    throw invalid_request("the mark " + request_.mark + " belongs to a restore up to " + to_hex(marked) +
+    throw invalid_request("the restore id " + request_.mark + " belongs to a restore up to " + to_hex(marked) +
                           "; leave --to-zxid out");
   // Without a moment the newest backup is meant, which may be one of the restored ensemble itself.
   if (!when.zxid && !when.time_ms)
-    require_older_than_mark(all_, choose_base(all_, request_.base_name, {}), request_.mark);
+    require_older_than_id(all_, choose_base(all_, request_.base_name, {}), id_);
   when = {.zxid = marked};
 }
 
@@ -165,7 +148,7 @@ bool ensemble_restore::is_requested_moment(const restore_point& point) const {
 void ensemble_restore::require_fitting_mark(const restore_point& point) const {
   const auto& mark = request_.mark;
   if (mark.empty()) return;
-  if (zxid_in_mark(mark)) {
+  if (id_.zxid) {
     if (is_requested_moment(point)) return;
     const auto why = "stands for the state after " + to_hex(point.zxid) + ", which is not the requested moment";
     if (!request_.time_is_relative || std::ranges::count(all_.bases, mark, &manifest::timeline) != 0)
@@ -200,7 +183,7 @@ void ensemble_restore::stop_before_unreadable_timeline() {
 epoch_t ensemble_restore::choose_epoch() const {
   // Each machine must get the same epoch, so its clock and its old data do not count.
   if (!request_.mark.empty())
-    return epoch_in_mark(request_.mark).value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
+    return id_.epoch.value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
   std::vector<known_epoch> sources{
       known_epoch_of(env_.repository(), all_), {epoch_of(request_.when.known_archived)}, {request_.epoch_of_peers}};
   sources.reserve(sources.size() + request_.into.size());
@@ -251,7 +234,8 @@ restore_plan ensemble_restore::plan(const progress& told) const {
 }
 
 restore_result ensemble_restore::execute(const progress& told, const listener& on_written) const {
-  restore_result result{{}, request_.mark};
+  restore_result result;
+  auto id = id_;
   const auto parent = parent_in_repository(env_, base_);
   auto logs = request_.logs;
   const auto fill = [&](persistence::state_store& to) {
@@ -261,13 +245,12 @@ restore_result ensemble_restore::execute(const progress& told, const listener& o
     persistence::begin_new_history(restored->tree(), epoch_, to);
     result.point.znodes = restored->tree().node_count();
     told(1, 1);  // the last moment at which the restore can be interrupted
-    if (result.mark.empty())
-      result.mark = mark_with_epoch(to_hex_digits(env_.random(), 8) +
-                                        (all_.other_bases.empty() ? "" : series_in_mark(all_.series)) +
-                                        std::string(before_zxid) + to_hex(result.point.zxid),
-                                    epoch_);
-    if (request_.drill && !is_drill(result.mark)) result.mark.insert(0, drill_prefix);
-    auto founded = branch_from(parent, result.point.zxid, result.mark, epoch_);
+    if (request_.mark.empty() && !id.zxid) {
+      id = {.drill = request_.drill, .name = to_hex_digits(env_.random(), 8), .zxid = result.point.zxid, .epoch = epoch_};
+      if (!all_.other_bases.empty()) id.series = all_.series >> 32;
+    }
+    auto founded = branch_from(parent, result.point.zxid, id, epoch_);
+    result.mark = founded.mark;
     result.history = founded.history;
     return founded;
   };

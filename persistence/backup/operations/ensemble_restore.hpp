@@ -79,6 +79,7 @@ class ensemble_restore {
 
   environment& env_;
   restore_request request_;
+  restore_id id_;
   moment requested_;  ///< before a mark has fixed the transaction
   contents all_;
   manifest base_;

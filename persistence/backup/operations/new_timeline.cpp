@@ -1,7 +1,6 @@
 #include "persistence/backup/operations/new_timeline.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/restoring.hpp"
@@ -13,12 +12,9 @@ namespace troupe::backup {
 
 namespace {
 
-constexpr std::string_view before_epoch = "-epoch-";
 /// For the elections that the source has missed.
 constexpr std::int64_t epochs_ahead = 1000;
 static_assert(epochs_ahead >= persistence::epochs_between_histories);
-/// Zxids are signed, and the new ensemble needs room for its own elections.
-constexpr std::int64_t highest_first_epoch = 0x7ff00000;
 
 }  // namespace
 
@@ -47,26 +43,12 @@ known_epoch known_epoch_of(const store& from, const contents& all) {
   }
 }
 
-std::string mark_with_epoch(const std::string& prefix, epoch_t epoch) {
-  return prefix + std::string(before_epoch) + std::to_string(epoch);
-}
-
-std::optional<epoch_t> epoch_in_mark(std::string_view mark) {
-  const auto at = mark.rfind(before_epoch);
-  if (at == std::string_view::npos) return std::nullopt;
-  epoch_t epoch = 0;
-  const auto parsed = std::from_chars(mark.data() + at + before_epoch.size(), mark.data() + mark.size(), epoch);
-  if (parsed.ec != std::errc{} || epoch > highest_first_epoch)
-    throw invalid_request("the mark " + std::string(mark) +
-                          " has no valid epoch; copy it from the first command's output");
-  return epoch;
-}
-
-lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, const std::string& mark, epoch_t epoch) {
+lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, const restore_id& id, epoch_t epoch) {
+  auto unique = id;
+  unique.epoch = id.epoch.value_or(epoch);
   // An operator may choose the same word for several restores.
-  const auto id =
-      derived_id(mark_with_epoch(mark, epoch) + " " + history_id_text(parent) + " " + std::to_string(branch_zxid));
-  return {parent.child(epoch_in_mark(mark) ? derived_id(mark) : id, branch_zxid), mark};
+  const auto origin = id.epoch ? "" : " " + history_id_text(parent) + " " + std::to_string(branch_zxid);
+  return {parent.child(derived_id(unique.text() + origin), branch_zxid), id.text()};
 }
 
 void wait_for_next_epoch(environment& env, std::int64_t planned_ms) {
@@ -102,7 +84,7 @@ epoch_t last_recorded_epoch(environment& env, const std::filesystem::path& data)
       env.warn(std::string("the new epoch is chosen without this file: ") + e.what());
     }
   };
-  add([&](persistence::medium& on) { return epoch_in_mark(*persistence::read_directory(data, on).mark).value_or(0); });
+  add([&](persistence::medium& on) { return parse_restore_id(persistence::read_mark(data, on)).epoch.value_or(0); });
   add([&](persistence::medium& on) {
     const auto mark = persistence::high_water::peek(data / "log", on);
     return mark ? mark->accepted_epoch : 0;

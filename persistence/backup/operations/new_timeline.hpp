@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <vector>
 #include "persistence/backup/operations/environment.hpp"
+#include "persistence/backup/operations/restore_id.hpp"
 
 namespace troupe::backup {
 
@@ -31,13 +32,8 @@ inline std::int64_t next_epoch_ms(std::int64_t now_ms) { return (now_ms / 1000 +
 /// `all` has a base backup. If the last log file cannot be read, the time is that of the newest base backup.
 known_epoch known_epoch_of(const store&, const contents& all);
 
-/// A generated mark ends with the epoch, so that each machine gets the same one, whatever its clock and the repository say by then.
-std::string mark_with_epoch(const std::string& prefix, epoch_t);
-/// Nothing for a word that the operator has chosen.
-std::optional<epoch_t> epoch_in_mark(std::string_view mark);
-
 /// Equal arguments give the same id on each machine.
-lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, const std::string& mark, epoch_t);
+lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, const restore_id&, epoch_t);
 
 /// Returns once another restore or recovery would get a higher epoch than one that was planned at this time.
 void wait_for_next_epoch(environment&, std::int64_t planned_ms);

@@ -252,9 +252,10 @@ recovery_plan recovery::plan() const {
   // The mark names the tree, so that nodes with different trees never serve together.
   const auto epoch =
       std::max(data_.last_epoch.epoch, archive_.last_epoch.epoch) + persistence::epochs_between_histories;
-  auto mark =
-      mark_with_epoch("recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8), epoch);
-  if (is_drill(data_.origin.mark) || (!data_.rows && has_drill_mark(env_, request_.data))) mark.insert(0, drill_prefix);
+  const restore_id id{
+      .drill = request_.drill || is_drill(data_.origin.mark) || (!data_.rows && has_drill_mark(env_, request_.data)),
+      .name = "recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8),
+      .epoch = epoch};
   const auto accepted = first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms);
   // Naming the repository of another ensemble must not make it that of the recovered ensemble.
   const bool is_foreign = source == &data_ && sources_differ_in_timeline();
@@ -263,7 +264,7 @@ recovery_plan recovery::plan() const {
   return {.source = source,
           .epoch = epoch,
           .accepted_epoch = accepted,
-          .founded = branch_from(parent, source->zxid, mark, epoch),
+          .founded = branch_from(parent, source->zxid, id, epoch),
           .loss = loss_of(*source),
           .directories = std::move(directories),
           .repository = repository,

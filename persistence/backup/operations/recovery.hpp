@@ -47,6 +47,7 @@ struct recovery_request {
   bool in_place = false;
   recovery_choice choice = recovery_choice::undecided;
   std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
+  bool drill = false;                       ///< the new ensemble never writes backups
 };
 
 /// What the choice of a source loses of the other source. Whatever only the lost nodes had is lost in any case.

@@ -207,7 +207,7 @@ class restore_procedure {
     const auto result =
         with_progress("restoring", [&](const auto& told) { return operation.execute(told, on_written); });
     if (is_new) give_to_service_user(node_.data_dir, place_);
-    if (!is_standalone()) record_members(make_zxid(backup::epoch_in_mark(result.mark).value(), 1));
+    if (!is_standalone()) record_members(make_zxid(backup::parse_restore_id(result.mark).epoch.value(), 1));
     nodes_.make_follow(node_.id, {result.history, result.mark}, founding_.members, true, founding_.wanted_voters);
     return result.mark;
   }

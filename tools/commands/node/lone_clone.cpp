@@ -4,7 +4,8 @@
 
 #include "actors/node/startup.hpp"
 #include "persistence/backup/operations/recovery.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
+#include "persistence/directory/known_members.hpp"
+#include "persistence/directory/older_copies.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 
 namespace troupe::tools {
@@ -13,13 +14,9 @@ void detach_lone_clone(const node_config& file) {
   if (!actors::plan_start(file, persistence::read_directory(file.data_dir)).detaches_clone) return;
   const backup_place no_repository{};
   command_environment env(no_repository);
-  backup::recovery operation(env, {.data = {file.data_dir}, .in_place = true});
+  backup::recovery operation(env, {.data = {file.data_dir}, .in_place = true, .choice = backup::recovery_choice::data, .drill = true});
   operation.survey();
-  auto plan = operation.plan();
-  if (!backup::is_drill(plan.founded.mark)) {
-    const auto mark = std::string(backup::drill_prefix) + plan.founded.mark;
-    plan.founded = backup::branch_from(plan.source->parent, plan.source->zxid, mark, plan.epoch);
-  }
+  const auto plan = operation.plan();
   const auto report = [](const backup::written_directory& made) {
     spdlog::warn(
         fmt::format("{} is a clone of one node of an ensemble, and `members` lists no other node. It serves standalone "
