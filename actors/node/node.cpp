@@ -193,9 +193,10 @@ class node_process {
     if (!restarts_for_command_.exchange(true)) all_.supervisor.send(msg::shut_down{"recovery or restore"});
   }
 
-  std::string on_command(std::string_view order, const peer::options& links) {
+  std::string on_command(std::string_view order, const std::string& from, const peer::options& links) {
     const auto state =
         gate_.on_order(orders::decode_order(order), observed_state(stats_.status, links), env_.monotonic_ms());
+    if (const auto verdict = gate_.take_verdict()) report_order(*verdict, from, audit_.get());
     if (gate_.accepted()) restart_for_command();
     return encode(state);
   }

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 #include <systemd/sd-daemon.h>
 
+#include <array>
 #include <condition_variable>
 #include <random>
 
@@ -110,6 +111,17 @@ orders::node_state observed_state(const status_board& board, const peer::options
   state.accepted_epoch = own->accepted_epoch;
   state.data = {links.mark, links.history, own->epochs, own->epoch, own->last_logged};
   return state;
+}
+
+void report_order(const orders::verdict& judged, const std::string& from, audit::trail* audit) {
+  constexpr std::array<std::string_view, 5> names{"orderDescribe", "orderClaim", "orderRelease", "orderFound",
+                                                  "orderFollow"};
+  if (!judged.refusal.empty())
+    spdlog::warn(fmt::format("this node refuses a recovery or restore from {}: {}", from, judged.refusal));
+  if (audit == nullptr) return;
+  const auto who = std::make_shared<const tree::credentials>(tree::credentials{
+      {"node", fmt::format("node-{}", judged.source)}, {"ip", parse_endpoint(from).value_or(endpoint{from}).host}});
+  audit->add({{.operation = names.at(static_cast<std::size_t>(judged.what)), .who = who, .why = judged.refusal}});
 }
 
 void store_order(const std::filesystem::path& data, const orders::order& given) try {

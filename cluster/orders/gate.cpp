@@ -1,5 +1,6 @@
 #include "cluster/orders/gate.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::orders {
@@ -16,29 +17,48 @@ node_state gate::on_order(const order& given, node_state state, std::int64_t now
   const auto& identity = state.members.identity;
   state.wanted_voters = identity.id != 0 ? identity.wanted_voters : past_.done.wanted_voters;
   state.done_ticket = past_.done.ticket;
-  if (!state.restarting && !accepted_ && given.to == state.id) state.refusal = decide(given, state, now_ms);
+  const bool is_heard = !state.restarting && !accepted_ && given.to == state.id && given.what != verb::describe;
+  if (const auto refusal = is_heard ? decide(given, state, now_ms) : std::nullopt) {
+    state.refusal = *refusal;
+    const verdict now{given.what, given.ticket, given.source, *refusal};
+    if (std::exchange(last_verdict_, now) != now) unreported_ = now;
+  }
   if (accepted_) state.restarting = true;
   state.claimed_by = claimed_by_;
   state.claimed_for = claimed_for_;
   return state;
 }
 
-/// Returns why the order is refused, or an empty text.
-std::string gate::decide(const order& given, const node_state& state, std::int64_t now_ms) {
-  if (given.what == verb::describe) return {};
+/// Returns why the order is refused, an empty text if it is accepted, and nothing if it has to wait or was carried out before.
+std::optional<std::string> gate::decide(const order& given, const node_state& state, std::int64_t now_ms) {
   if (claimed_by_ != 0 && claimed_by_ != given.ticket) return "another recovery or restore is in progress";
   const bool releases = given.what == verb::release;
+  const bool is_done = state.has_carried_out(given);
+  const bool sees_source = given.source == state.id || std::ranges::count(state.connected, given.source) != 0;
+  if (given.what == verb::claim && sees_source && std::exchange(member_ticket_, given.ticket) != given.ticket)
+    awaits_pause_since_ms_.reset();
+  const auto source = "node " + std::to_string(given.source);
+  if (state.serving && !releases && !is_done && member_ticket_ != given.ticket)
+    return "it serves in a quorum to which " + source + " is not connected";
   claimed_by_ = releases ? 0 : given.ticket;
   claimed_for_ = releases ? node_id{0} : given.source;
   claimed_at_ms_ = now_ms;
-  if (releases || given.what == verb::claim || state.has_carried_out(given)) return {};
+  if (releases) return "";
+  if (is_done) return std::nullopt;
+  if (given.what == verb::claim) return "";
   if (given.ticket == past_.attempted.ticket && !past_.failure.empty()) return past_.failure;
   if (!given.even_if_serving) {
     if (state.serving) return "it serves again";
     if (!ends_alike(state.offered(), given.expected)) return "its data has changed since the plan was made";
   }
+  // Only a command at the source's data directory can pause the source. One with a copy of its configuration pauses another node.
+  if (state.serving && sees_source) {
+    if (!awaits_pause_since_ms_) awaits_pause_since_ms_ = now_ms;
+    if (now_ms - *awaits_pause_since_ms_ <= pause_ms) return std::nullopt;
+    return "it serves, and " + source + " is still connected, so the command does not run at that node's data directory";
+  }
   accept(given, state);
-  return {};
+  return "";
 }
 
 void gate::accept(order given, const node_state& state) {
