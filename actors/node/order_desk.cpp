@@ -84,12 +84,6 @@ void attempt_stored_order(const node_config& file, orders::past_orders& past) tr
   spdlog::error("the recovery or restore has failed on this node: " + past.failure);
 }
 
-void locate_earlier_data(orders::position& earlier, const std::filesystem::path& data) {
-  if (earlier.last == 0) return;
-  if (earlier.set_aside.empty()) earlier.set_aside = persistence::last_set_aside(data).filename().string();
-  if (earlier.set_aside.empty() || !persistence::system_medium().exists(data / earlier.set_aside)) earlier = {};
-}
-
 }  // namespace
 
 orders::node_state observed_state(const status_board& board, const peer::options& links) {
@@ -119,8 +113,8 @@ void report_order(const orders::verdict& judged, const std::string& from, audit:
   if (!judged.refusal.empty())
     spdlog::warn(fmt::format("this node refuses a recovery or restore from {}: {}", from, judged.refusal));
   if (audit == nullptr) return;
-  const auto who = std::make_shared<const tree::credentials>(tree::credentials{
-      {"node", fmt::format("node-{}", judged.source)}, {"ip", parse_endpoint(from).value_or(endpoint{from}).host}});
+  const auto who = std::make_shared<const tree::credentials>(
+      tree::credentials{{"node", fmt::format("node-{}", judged.source)}, {"ip", from.substr(0, from.rfind(':'))}});
   audit->add({{.operation = names.at(static_cast<std::size_t>(judged.what)), .who = who, .why = judged.refusal}});
 }
 
@@ -137,8 +131,7 @@ std::optional<orders::past_orders> settle_orders(const node_config& file) {
   orders::past_orders past;
   attempt_stored_order(file, past);
   persistence::adopt_next_data(file.data_dir);
-  past.done = backup::read_last_order(file.data_dir, persistence::system_medium());
-  locate_earlier_data(past.done.expected, file.data_dir);
+  past.done = backup::locate_last_order(file.data_dir, persistence::system_volume());
   return past;
 }
 

@@ -55,7 +55,8 @@ std::optional<std::string> gate::decide(const order& given, const node_state& st
   if (state.serving && sees_source) {
     if (!awaits_pause_since_ms_) awaits_pause_since_ms_ = now_ms;
     if (now_ms - *awaits_pause_since_ms_ <= pause_ms) return std::nullopt;
-    return "it serves, and " + source + " is still connected, so the command does not run at that node's data directory";
+    return "it serves, and " + source +
+           " is still connected, so the command does not run at that node's data directory";
   }
   accept(given, state);
   return "";

@@ -13,7 +13,7 @@ namespace troupe::orders {
 
 /// Which history some data belongs to, and where it ends.
 struct position {
-  std::string mark{};  ///< persistence/directory/ensemble_mark.hpp
+  std::string mark{};  ///< of the restore or recovery that began the history
   zab::history_identity history{};
   epoch_chain epochs{};     ///< of what is committed
   epoch_t epoch = 0;        ///< the last one that the node has entered

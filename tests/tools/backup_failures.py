@@ -479,7 +479,7 @@ class RememberedRepository(ScheduledBackups):
         data = self.ensemble.data(1)
         if os.geteuid() == 0:
             os.chown(data, 4321, 4321)
-        self.ensemble.tool("recover", f"--data={data}", "--in-place")
+        self.ensemble.tool("recover", f"--data={data}", "--in-place", "--use=data")
         self.assertEqual(os.stat(f"{data}/archive").st_uid, os.stat(data).st_uid)
         os.chown(data, os.geteuid(), os.getegid())
         self.assert_missing_mount_is_noticed()
@@ -541,7 +541,7 @@ class NewTimeline(ScheduledBackups):
         return self.ensemble.tool("tree", f"--backup={self.repository}", "--json")
 
     def test_after_a_recovery_under_another_name(self):
-        tree = self.go_on_after(lambda old, _: ("recover", f"--data={old}"), {"ensemble": '"recovered"'})
+        tree = self.go_on_after(lambda old, _: ("recover", f"--data={old}", "--use=data"), {"ensemble": '"recovered"'})
         self.assertIn("late, continued", tree)
 
     def test_after_a_restore_to_an_earlier_point(self):

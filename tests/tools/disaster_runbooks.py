@@ -150,7 +150,7 @@ class Service(unittest.TestCase):
         self.machines.lose_disks()
         self.sh(1, f"chown -R 0:0 {DATA}")
         self.sh(1, self.block("Restore into a directory", {"DATA-DIR": "/var/lib/troupe"}))
-        self.sh(1, f"troupe recover --data={DATA} --in-place")
+        self.sh(1, f"troupe recover --data={DATA} --in-place --use=data")
 
         restore = f"troupe restore --repository={self.machines.repository}"
         for one, other in (earlier, later), (later, earlier):

@@ -116,7 +116,9 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
       refuse_reused_mark(request_.mark, "was already used for " + directory.string());
   }
   planned_ms_ = env.now_ms();
-  epoch_ = choose_epoch();
+  accepted_epoch_ = choose_epoch();
+  epoch_ = request_.repeatable ? known_epoch_of(env.repository(), all_).epoch + persistence::epochs_between_histories
+                               : accepted_epoch_;
 }
 
 void ensemble_restore::follow_mark(zxid_t marked) {
@@ -125,8 +127,7 @@ void ensemble_restore::follow_mark(zxid_t marked) {
     throw invalid_request("the restore id " + request_.mark + " belongs to a restore up to " + to_hex(marked) +
                           "; leave --to-zxid out");
   // Without a moment the newest backup is meant, which may be one of the restored ensemble itself.
-  if (!when.zxid && !when.time_ms)
-    require_older_than_id(all_, choose_base(all_, request_.base_name, {}), id_);
+  if (!when.zxid && !when.time_ms) require_older_than_id(all_, choose_base(all_, request_.base_name, {}), id_);
   when = {.zxid = marked};
 }
 
@@ -182,8 +183,7 @@ void ensemble_restore::stop_before_unreadable_timeline() {
 
 epoch_t ensemble_restore::choose_epoch() const {
   // Each machine must get the same epoch, so its clock and its old data do not count.
-  if (!request_.mark.empty())
-    return id_.epoch.value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
+  if (!request_.mark.empty()) return id_.epoch.value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
   std::vector<known_epoch> sources{
       known_epoch_of(env_.repository(), all_), {epoch_of(request_.when.known_archived)}, {request_.epoch_of_peers}};
   sources.reserve(sources.size() + request_.into.size());
@@ -234,11 +234,20 @@ restore_plan ensemble_restore::plan(const progress& told) const {
 }
 
 restore_result ensemble_restore::execute(const progress& told, const listener& on_written) const {
-  restore_result result;
+  return fill(request_.into, request_.replace, told, on_written);
+}
+
+restore_result ensemble_restore::execute_in(const std::filesystem::path& staged, const progress& told) const {
+  return fill({staged}, false, told, {});
+}
+
+restore_result ensemble_restore::fill(const std::vector<std::filesystem::path>& directories, bool replace,
+                                      const progress& told, const listener& on_written) const {
+  restore_result result{.point = {}, .mark = {}, .epoch = epoch_};
   auto id = id_;
   const auto parent = parent_in_repository(env_, base_);
   auto logs = request_.logs;
-  const auto fill = [&](persistence::state_store& to) {
+  const auto write = [&](persistence::state_store& to) {
     const auto made = restore_tree(logs, &to, told);
     const auto& restored = made.restored;
     result.point = made.point;
@@ -246,7 +255,8 @@ restore_result ensemble_restore::execute(const progress& told, const listener& o
     result.point.znodes = restored->tree().node_count();
     told(1, 1);  // the last moment at which the restore can be interrupted
     if (request_.mark.empty() && !id.zxid) {
-      id = {.drill = request_.drill, .name = to_hex_digits(env_.random(), 8), .zxid = result.point.zxid, .epoch = epoch_};
+      const auto name = request_.repeatable ? restored->tree().sum() & 0xffffffffU : env_.random();
+      id = {.drill = request_.drill, .name = to_hex_digits(name, 8), .zxid = result.point.zxid, .epoch = epoch_};
       if (!all_.other_bases.empty()) id.series = all_.series >> 32;
     }
     auto founded = branch_from(parent, result.point.zxid, id, epoch_);
@@ -255,8 +265,8 @@ restore_result ensemble_restore::execute(const progress& told, const listener& o
     return founded;
   };
   const auto inherited = inherit_repository(env_, request_.into, true);
-  for (const auto& directory : request_.into) {
-    const auto set_aside = env_.create({directory, request_.replace, epoch_}, fill);
+  for (const auto& directory : directories) {
+    const auto set_aside = env_.create({directory, replace, epoch_, accepted_epoch_}, write);
     if (!set_aside.empty()) std::ranges::replace(logs, directory, set_aside);
     inherited.record_in(env_, directory);
     if (on_written) on_written({directory, set_aside}, result.point);

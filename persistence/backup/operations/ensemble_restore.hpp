@@ -19,6 +19,7 @@ struct restore_request {
   bool time_is_relative = false;              ///< such as "10 minutes ago", which differs between machines
   bool node_runs = false;                     ///< it releases `into` only before `execute`
   epoch_t epoch_of_peers = 0;                 ///< the highest that other nodes have reported
+  bool repeatable = false;                    ///< equal inputs give the same mark on each machine, as in a recovery
 };
 
 /// Where a restore ends, and which archived transactions it leaves out.
@@ -49,6 +50,7 @@ struct restore_result {
   restore_point point;
   std::string mark;  ///< if generated: "RANDOM-at-ZXID-epoch-EPOCH"
   zab::history_identity history{};
+  epoch_t epoch = 0;  ///< of the restored data
 };
 
 /// Every step throws invalid_request, archive_gap or persistence::storage_error.
@@ -65,8 +67,11 @@ class ensemble_restore {
   restore_plan plan(const progress& = no_progress) const;
   /// Fills the requested directories, and calls the listener after each.
   restore_result execute(const progress& = no_progress, const listener& = {}) const;
+  /// Fills this empty directory in place of the requested one, which the caller then replaces by it.
+  restore_result execute_in(const std::filesystem::path& staged, const progress&) const;
 
  private:
+  restore_result fill(const std::vector<std::filesystem::path>&, bool replace, const progress&, const listener&) const;
   void follow_mark(zxid_t marked);
   void require_fitting_mark(const restore_point&) const;
   bool is_requested_moment(const restore_point&) const;
@@ -85,6 +90,7 @@ class ensemble_restore {
   manifest base_;
   std::int64_t planned_ms_ = 0;
   epoch_t epoch_ = 0;
+  epoch_t accepted_epoch_ = 0;  ///< the first leader begins above it
 };
 
 }  // namespace troupe::backup

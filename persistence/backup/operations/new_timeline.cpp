@@ -84,7 +84,9 @@ epoch_t last_recorded_epoch(environment& env, const std::filesystem::path& data)
       env.warn(std::string("the new epoch is chosen without this file: ") + e.what());
     }
   };
-  add([&](persistence::medium& on) { return parse_restore_id(persistence::read_mark(data, on)).epoch.value_or(0); });
+  add([&](persistence::medium& on) {
+    return parse_restore_id(*persistence::read_directory(data, on).mark).epoch.value_or(0);
+  });
   add([&](persistence::medium& on) {
     const auto mark = persistence::high_water::peek(data / "log", on);
     return mark ? mark->accepted_epoch : 0;

@@ -33,8 +33,10 @@ void require_planned_archive(const archived_data& found, const orders::position&
 zxid_t found_in(const std::filesystem::path& staged, environment& env, const orders::order& given,
                 const std::filesystem::path& data, const progress& told) {
   const bool from_repository = given.target.last != 0;
-  recovery_request request{
-      .data = {}, .into = {staged}, .choice = from_repository ? recovery_choice::repository : recovery_choice::data};
+  recovery_request request{.data = {},
+                           .into = {staged},
+                           .choice = from_repository ? recovery_choice::repository : recovery_choice::data,
+                           .ignore_lease = true};
   if (!from_repository) request.data = {given.expected.set_aside.empty() ? data : data / given.expected.set_aside};
   recovery operation(env, request);
   operation.survey(persistence::part_of(told, 0, 2));
@@ -50,16 +52,16 @@ zxid_t found_in(const std::filesystem::path& staged, environment& env, const ord
 
 }  // namespace
 
-ordered_directory on_this_machine(const std::filesystem::path& data, zab::membership listed) {
-  const auto replace = [data](const ordered_directory::writer& write) {
-    persistence::replace_data(
-        data, [&](const std::filesystem::path& staged) { write(staged, persistence::system_medium()); });
+ordered_directory on_this_machine(const std::filesystem::path& data, zab::membership listed, const progress& told) {
+  const auto replace = [data, told](const ordered_directory::writer& write) {
+    return persistence::replace_data(
+        data, [&](const std::filesystem::path& staged) { write(staged, persistence::system_medium(), told); });
   };
   return {data, std::move(listed), replace};
 }
 
-void carry_out(environment& env, const orders::order& given, const ordered_directory& directory, const progress& told) {
-  directory.replace([&](const std::filesystem::path& staged, persistence::medium& on) {
+void carry_out(environment& env, const orders::order& given, const ordered_directory& directory) {
+  directory.replace([&](const std::filesystem::path& staged, persistence::medium& on, const progress& told) {
     if (given.what == orders::verb::found) {
       const auto origin = found_in(staged, env, given, directory.path, told);
       // A directory that names its members would otherwise pass for one that has served together with them.
@@ -84,6 +86,15 @@ orders::order read_last_order(const std::filesystem::path& data, persistence::me
   return bytes ? orders::decode_order(*bytes) : orders::order{};
 } catch (const std::runtime_error&) {
   return {};
+}
+
+orders::order locate_last_order(const std::filesystem::path& data, persistence::volume& on) {
+  auto done = read_last_order(data, on);
+  auto& earlier = done.expected;
+  if (earlier.last == 0) return done;
+  if (earlier.set_aside.empty()) earlier.set_aside = persistence::last_set_aside(data, on).filename().string();
+  if (earlier.set_aside.empty() || !on.exists(data / earlier.set_aside)) earlier = {};
+  return done;
 }
 
 }  // namespace troupe::backup

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/text.hpp"
 #include "cluster/members/addresses.hpp"
 
 namespace troupe::backup {
@@ -15,27 +14,16 @@ constexpr std::int64_t wait_notice_ms = 10'000;
 
 }  // namespace
 
-std::string node_list_text(const std::vector<node_id>& ids) {
-  return (ids.size() == 1 ? "node " : "nodes ") + joined(ids, ", ", [](node_id id) { return std::to_string(id); });
-}
-
 reachable_nodes::reachable_nodes(environment& env, node_channel& channel, std::int64_t timeout_ms)
     : env_(env), channel_(channel), timeout_ms_(timeout_ms), ticket_(std::uint64_t{env.random()} + 1) {}
 
-const orders::node_state* reachable_nodes::find(node_id id) const {
-  const auto found = std::ranges::find(states_, id, &orders::node_state::id);
-  return found == states_.end() ? nullptr : &*found;
-}
-
 void reachable_nodes::describe_all(const zab::membership& first) {
-  states_.clear();
-  absent_.clear();
-  addresses_.clear();
+  found_ = {};
   std::set<std::pair<node_id, std::string>> tried;
   for (auto named = first.members; !named.empty();) {
     std::vector<node_channel::call> calls;
     for (const auto& one : std::exchange(named, {})) {
-      if (one.address.port == 0 || zab::is_unlisted(one) || find(one.id) != nullptr) continue;
+      if (one.address.port == 0 || zab::is_unlisted(one) || found_.find(one.id) != nullptr) continue;
       if (tried.emplace(one.id, one.address.text()).second) calls.push_back({one.address, {.to = one.id}});
     }
     const auto answers = channel_.exchange(calls);
@@ -45,40 +33,46 @@ void reachable_nodes::describe_all(const zab::membership& first) {
       if (answer.denied)
         throw std::runtime_error(node_list_text({id}) + " runs, but cannot be asked: " + answer.problem +
                                  ". Nothing was changed; use the configuration of a node, as root or as its user");
-      if (find(id) != nullptr) continue;
+      if (found_.find(id) != nullptr) continue;
       if (!answer.state) {
-        if (absent_.emplace(id, answer.problem).second) addresses_[id] = calls[index].address;
+        if (found_.absent.emplace(id, answer.problem).second) found_.addresses[id] = calls[index].address;
         continue;
       }
-      absent_.erase(id);
-      addresses_[id] = calls[index].address;
-      const auto& members = states_.emplace_back(*answer.state).members.members;
+      found_.absent.erase(id);
+      found_.addresses[id] = calls[index].address;
+      const auto& members = found_.states.emplace_back(*answer.state).members.members;
       named.insert(named.end(), members.begin(), members.end());
     }
   }
-  std::ranges::sort(states_, {}, &orders::node_state::id);
+  std::ranges::sort(found_.states, {}, &orders::node_state::id);
 }
 
-void reachable_nodes::survey(const zab::membership& first) {
+const ensemble_survey& reachable_nodes::survey(const zab::membership& first) {
   // The source of an interrupted command has the newest data, and may still be rewriting it.
   const auto source_due_ms = env_.now_ms() + timeout_ms_ / 20;
   await("another recovery or restore", [&] {
     describe_all(first);
     std::vector<node_id> busy;
-    for (const auto& node : states_) {
-      const bool awaits_source = absent_.contains(node.claimed_for) && !node.serving && env_.now_ms() < source_due_ms;
+    for (const auto& node : found_.states) {
+      const bool awaits_source =
+          found_.absent.contains(node.claimed_for) && !node.serving && env_.now_ms() < source_due_ms;
       if (node.restarting || awaits_source || (node.claimed_by != 0 && node.claimed_by != ticket_))
         busy.push_back(node.id);
     }
     return busy;
   });
+  return found_;
+}
+
+bool reachable_nodes::still_answers(node_id id) {
+  return found_.find(id) != nullptr && channel_.exchange({{found_.addresses.at(id), {.to = id}}}).front().state;
 }
 
 orders::order reachable_nodes::order_for(node_id id, orders::order given) const {
   given.to = id;
   given.ticket = ticket_;
   given.source = source_;
-  if (const auto* node = find(id)) given.expected = node->offered();
+  if (const auto* node = found_.find(id)) given.expected = node->offered();
   return given;
 }
 
@@ -86,7 +80,7 @@ orders::order reachable_nodes::order_for(node_id id, orders::order given) const 
 std::vector<node_id> reachable_nodes::repeat_orders(const condition& is_done) {
   std::vector<node_channel::call> calls;
   calls.reserve(standing_.size());
-  for (const auto& [id, given] : standing_) calls.push_back({address_of(id), given});
+  for (const auto& [id, given] : standing_) calls.push_back({found_.addresses.at(id), given});
   const auto answers = channel_.exchange(calls);
   std::vector<node_id> pending;
   for (std::size_t index = 0; index < calls.size(); ++index) {
@@ -117,10 +111,10 @@ void reachable_nodes::await(const std::string& what, const std::function<std::ve
 void reachable_nodes::claim(node_id source) {
   source_ = source;
   // One by one, so that of two commands the first at the lowest id gets all nodes.
-  for (const auto& node : states_) {
+  for (const auto& node : found_.states) {
     standing_[node.id] = order_for(node.id, {.what = orders::verb::claim});
     const auto changed = repeat_orders([this](const orders::node_state& now) {
-      const auto& planned = *find(now.id);
+      const auto& planned = *found_.find(now.id);
       return now.done_ticket == planned.done_ticket &&
              (planned.serving || (!now.serving && ends_alike(now.offered(), planned.offered())));
     });
@@ -130,12 +124,8 @@ void reachable_nodes::claim(node_id source) {
   }
 }
 
-lineage reachable_nodes::found(orders::order given) {
-  given = order_for(source_, std::move(given));
-  if (given.target.last != 0)
-    channel_.carry_out_here(env_, given);
-  else
-    standing_[source_] = given;
+lineage reachable_nodes::await_founding(const orders::order& given, bool sends) {
+  if (sends) standing_[source_] = given;
   lineage founded;
   await("the new history", [&] {
     return repeat_orders([&](const orders::node_state& now) {
@@ -147,23 +137,22 @@ lineage reachable_nodes::found(orders::order given) {
   return founded;
 }
 
-void reachable_nodes::make_follow(node_id source, const lineage& target, const zab::membership& members,
-                                  bool even_if_serving, std::uint8_t wanted_voters) {
-  source_ = source;
+void reachable_nodes::make_follow(const lineage& target, const zab::membership& members, bool even_if_serving,
+                                  std::uint8_t wanted_voters) {
   const orders::order follow{.what = orders::verb::follow,
                              .even_if_serving = even_if_serving,
                              .target = {target.mark, target.history},
                              .members = members,
                              .wanted_voters = wanted_voters};
-  for (const auto& node : states_)
-    if (node.id != source) standing_[node.id] = order_for(node.id, follow);
+  for (const auto& node : found_.states)
+    if (node.id != source_) standing_[node.id] = order_for(node.id, follow);
   await("the restart", [&] {
     bool serves = false;
     auto pending = repeat_orders([&](const orders::node_state& now) {
       serves |= now.has_written && now.done_ticket == ticket_;
       return now.has_carried_out(standing_.at(now.id));
     });
-    std::erase(pending, source);
+    std::erase(pending, source_);
     // A node may have died since the bootstrap.
     return serves ? std::vector<node_id>{} : pending;
   });
@@ -179,9 +168,9 @@ void reachable_nodes::await_write(const std::string& mark) {
   });
   if (!late.empty()) env_.warn("the ensemble serves without " + node_list_text(late) + " so far; see `troupe status`");
   std::vector<node_channel::call> calls;
-  calls.reserve(states_.size());
-  for (const auto& node : states_)
-    calls.push_back({address_of(node.id), order_for(node.id, {.what = orders::verb::release})});
+  calls.reserve(found_.states.size());
+  for (const auto& node : found_.states)
+    calls.push_back({found_.addresses.at(node.id), order_for(node.id, {.what = orders::verb::release})});
   channel_.exchange(calls);
 }
 

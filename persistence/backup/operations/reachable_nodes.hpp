@@ -1,11 +1,8 @@
 #pragma once
 /// The running nodes, as one run of `troupe recover` or `troupe restore` sees and directs them (cluster/orders/README.md).
 
-#include <map>
-#include <optional>
-
-#include "cluster/orders/order.hpp"
-#include "persistence/backup/operations/environment.hpp"
+#include "persistence/backup/operations/node_orders.hpp"
+#include "persistence/backup/operations/replacement_plan.hpp"
 
 namespace troupe::backup {
 
@@ -24,8 +21,12 @@ class node_channel {
   virtual ~node_channel() = default;
   /// Makes all calls at once. The answers have the same order.
   virtual std::vector<answer> exchange(const std::vector<call>&) = 0;
-  /// Pauses the node on this machine, and runs backup::carry_out with the command's repository.
-  virtual void carry_out_here(environment&, const orders::order&) = 0;
+
+  virtual local_node here() const = 0;
+  /// True if a node has the lock of that node's data directory.
+  virtual bool runs_here() const = 0;
+  /// Keeps that node off its data directory during the work.
+  virtual void while_paused(const std::function<void(const ordered_directory&)>& work) = 0;
 };
 
 /// Failures throw std::runtime_error.
@@ -38,21 +39,18 @@ class reachable_nodes {
   reachable_nodes(environment&, node_channel&, std::int64_t timeout_ms = default_timeout_ms);
 
   /// Asks these members, and all members that they name. Waits while another command directs them. Changes nothing.
-  void survey(const zab::membership&);
-  /// As of the survey, by id.
-  const std::vector<orders::node_state>& states() const { return states_; }
-  const orders::node_state* find(node_id) const;
-  /// Why each other member has not answered.
-  const std::map<node_id, std::string>& absent() const { return absent_; }
-  const endpoint& address_of(node_id id) const { return addresses_.at(id); }
+  const ensemble_survey& survey(const zab::membership&);
+  /// False for a node that has not answered the survey.
+  bool still_answers(node_id);
 
   /// Keeps other commands out. `source` is the node that will have the new history first.
   void claim(node_id source);
-  /// Makes the source carry out this order to found. Returns the new history.
-  lineage found(orders::order);
+  /// Addresses an order of this command.
+  orders::order order_for(node_id, orders::order) const;
+  /// Returns the new history when the source has carried out this order. `sends`: the source has yet to get the order.
+  lineage await_founding(const orders::order&, bool sends);
   /// Makes all other nodes set their data aside, and wait for this history.
-  void make_follow(node_id source, const lineage&, const zab::membership&, bool even_if_serving,
-                   std::uint8_t wanted_voters = 0);
+  void make_follow(const lineage&, const zab::membership&, bool even_if_serving, std::uint8_t wanted_voters);
   /// Returns when the ensemble with this mark has committed a write. Warns of nodes that do not serve soon after.
   void await_write(const std::string& mark);
 
@@ -60,7 +58,6 @@ class reachable_nodes {
   using condition = std::function<bool(const orders::node_state&)>;
 
   void describe_all(const zab::membership&);
-  orders::order order_for(node_id, orders::order) const;
   std::vector<node_id> repeat_orders(const condition& is_done);
   void await(const std::string& what, const std::function<std::vector<node_id>()>& pending);
 
@@ -69,14 +66,9 @@ class reachable_nodes {
   std::int64_t timeout_ms_;
   std::uint64_t ticket_;
   node_id source_ = 0;
-  std::map<node_id, endpoint> addresses_;
-  std::vector<orders::node_state> states_;
-  std::map<node_id, std::string> absent_;
+  ensemble_survey found_;
   /// Each poll repeats them, which renews the claims, and reaches a node that has crashed in between.
   std::map<node_id, orders::order> standing_;
 };
-
-/// "node 1", "nodes 1, 2".
-std::string node_list_text(const std::vector<node_id>&);
 
 }  // namespace troupe::backup

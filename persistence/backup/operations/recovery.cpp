@@ -5,6 +5,7 @@
 #include <utility>
 #include "base/hex.hpp"
 #include "base/resident_memory.hpp"
+#include "persistence/backup/operations/replacement_input.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -48,15 +49,6 @@ void describe_tree(recovery_source& source, const tree::database& tree, std::int
   source.epochs = tree.epochs();
 }
 
-/// For an empty repository. On another machine its path differs from the recorded one, and it may not be mounted.
-void require_no_backups_expected(environment& env, const std::filesystem::path& data) {
-  require_known_repository(env, data);
-  const auto name = recorded_backups(env, data).base_name;
-  if (name.empty()) return;
-  throw persistence::storage_error("it has no base backup, although " + data.string() + " remembers the backup " +
-                                   name + "; check its location, and that it is mounted");
-}
-
 /// A node that finds corruption moves its files to DIR/damaged, which may then have the only copy of acknowledged writes.
 /// A node that has given way to another ensemble does the same, so files of another ensemble or fork are left out.
 std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
@@ -90,11 +82,13 @@ std::unique_ptr<persistence::survivors> open_with_damaged(environment& env,
   return env.open_survivors(directories, told);
 }
 
+}  // namespace
+
 /// With --in-place: those of --data, except for copies inside another one, such as DIR/damaged.
-std::vector<std::filesystem::path> directories_to_fill(environment& env, const recovery_request& request) {
-  if (!request.in_place) return request.into;
+std::vector<std::filesystem::path> recovery::targets() const {
+  if (!request_.in_place) return request_.into;
   std::set<std::string> named;
-  for (const auto& directory : request.data) named.insert(env.canonical(directory).string());
+  for (const auto& directory : request_.data) named.insert(env_.canonical(directory).string());
   std::vector<std::filesystem::path> out;
   for (const auto& directory : named) {
     const auto contains_it = [&](const std::string& other) { return directory.starts_with(other + "/"); };
@@ -102,20 +96,6 @@ std::vector<std::filesystem::path> directories_to_fill(environment& env, const r
   }
   return out;
 }
-
-/// A drill stays a drill, even if only its mark is readable.
-bool has_drill_mark(environment& env, const std::vector<std::filesystem::path>& directories) {
-  return std::ranges::any_of(directories, [&](const std::filesystem::path& data) {
-    try {
-      return persistence::read_directory(data, env.medium_of(data)).is_drill();
-    } catch (const std::runtime_error& e) {
-      env.warn(std::string("cannot tell whether this node belongs to a restore drill: ") + e.what());
-      return false;
-    }
-  });
-}
-
-}  // namespace
 
 void recovery::survey_data(const persistence::survivors& all, const progress& told) {
   auto& last = data_.last_epoch;
@@ -132,8 +112,11 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
       if (one.has_log && one.last > newest.last) data_.superseded.push_back(one);
     const auto identified = std::ranges::find_if(all.list(), [](const auto& one) { return one.ensemble_id != 0; });
     if (identified != all.list().end()) data_.origin.history = identified->history;
-    const auto home = newest.directory.filename() == "damaged" ? newest.directory.parent_path() : newest.directory;
-    data_.origin.mark = *persistence::read_directory(home, env_.medium_of(home)).mark;
+    const auto files_in = [&](const auto& data) { return persistence::read_directory(data, env_.medium_of(data)); };
+    const auto own = files_in(newest.directory);
+    // A repair sets aside only the stores, but a resync also the files that say whose they are.
+    const bool has_only_stores = newest.directory.filename() == "damaged" && own.mark->empty() && !*own.origin;
+    data_.origin.mark = has_only_stores ? *files_in(newest.directory.parent_path()).mark : *own.mark;
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
     for (const auto& one : all.list())
       if (data_.parent.id == 0 && one.history.id != 0) data_.parent = one.history;
@@ -156,34 +139,20 @@ void recovery::survey(const progress& told) {
   survivors_ = open_with_damaged(env_, request_.data, persistence::part_of(told, 0, steps));
   data_.directories = survivors_->list();
   require_one_ensemble(*survivors_);
-  try {
-    if (env_.has_repository()) read_repository(persistence::part_of(told, 1, steps));
-  } catch (const storage_error& e) {
-    archive_.problem = e.what();
-  }
+  read_repository(persistence::part_of(told, 1, steps));
+  archive_.problem = repository_.problem;
   release_free_memory();
   survey_data(*survivors_, persistence::part_of(told, steps - 1, steps));
   survivors_->unlock();
   if (!env_.has_repository() && !data_.rows) throw storage_error(data_.problem);
 }
 
-void recovery::read_repository(const progress& told) {
+void recovery::read_repository(const progress& told) try {
+  contents all;
+  repository_ = view_repository(env_, request_.configured_data, request_.data, &all);
+  if (all.bases.empty()) return;
   auto& from = env_.repository();
-  const auto known_archived = known_archived_zxid(env_, request_.configured_data);
-  const auto all = from.list_readable();
-  archive_.warnings = all.problems;
-  archive_.once_held = std::max(known_archived, all.last_listed());
-  if (!all.bases.empty()) archive_.last_epoch = known_epoch_of(from, all);
-  // Files whose manifest is lost still show epochs that the new ensemble must not use again.
-  archive_.last_epoch.epoch =
-      std::max(archive_.last_epoch.epoch, epoch_of(std::max(all.last_listed(), known_archived_zxid(env_, {}))));
-  all.require_newest();
-  if (all.bases.empty()) {
-    if (!all.problems.empty()) throw damaged_file(all.problems.back());
-    for (const auto& directory : request_.data) require_no_backups_expected(env_, directory);
-    return;
-  }
-  const auto covered = coverage_of(all, known_archived);
+  const auto covered = coverage_of(all, repository_.once_held);
   if (const auto* open = covered.open_gap()) archive_.open_gap = *open;
   const auto& base = all.bases.back();
   archive_.origin = lineage_of(base);
@@ -197,15 +166,34 @@ void recovery::read_repository(const progress& told) {
     release_free_memory();
     return restore(from, all, start, {.allow_gap = true}, &to, written)->take_tree();
   };
+  repository_.end.epochs = archive_.epochs;
+  repository_.end.last = archive_.zxid;
+} catch (const storage_error& e) {
+  repository_.problem = e.what();
+}
+
+orders::position recovery::data_position() const {
+  if (!data_.rows) return {};
+  // The recovered data includes the uncommitted tail of its log, which a later leader may have dropped.
+  const auto common = zab::last_common_zxid(data_.epochs, archive_.epochs);
+  const auto epochs = epoch_of(common) == epoch_of(data_.zxid) ? data_.epochs.up_to(common) : data_.epochs;
+  return {data_.origin.mark, data_.origin.history, epochs, epoch_of(data_.zxid), data_.zxid};
+}
+
+orders::node_state recovery::state_of_data(const local_node& here) const {
+  orders::node_state all{.id = here.id, .data = data_position()};
+  for (const auto& directory : request_.data) {
+    const auto one = state_of_directory(env_, {.data = directory});
+    if (one.members.voters() > all.members.voters()) all.members = one.members;
+    if (one.fenced_by != 0) all.fenced_by = one.fenced_by;
+    // A drill stays a drill, even if only its mark is readable.
+    if (!data_.rows && is_drill(one.data.mark)) all.data.mark = one.data.mark;
+  }
+  return all;
 }
 
 bool recovery::sources_differ_in_timeline() const {
-  if (!data_.rows || !archive_.rows) return false;
-  if (!same_timeline(data_.origin, archive_.origin)) return true;
-  // The recovered data includes the uncommitted tail of its log, which a later leader may have dropped.
-  const bool only_tail_differs = epoch_of(zab::last_common_zxid(data_.epochs, archive_.epochs)) == epoch_of(data_.zxid);
-  return !only_tail_differs &&
-         conflicts(zab::relate({data_.origin.history, data_.epochs}, {archive_.origin.history, archive_.epochs}));
+  return data_.rows && archive_.rows && !are_comparable(data_position(), repository_.end);
 }
 
 recovery_loss recovery::loss_of(const recovery_source& chosen) const {
@@ -214,49 +202,39 @@ recovery_loss recovery::loss_of(const recovery_source& chosen) const {
   if (!env_.has_repository() || !other->problem.empty()) return recovery_loss::unknown;
   if (sources_differ_in_timeline()) return recovery_loss::other_timeline;
   if (other->zxid > chosen.zxid) return recovery_loss::later_transactions;
-  return archive_.once_held > chosen.zxid ? recovery_loss::unknown : recovery_loss::nothing;
+  return repository_.once_held > chosen.zxid ? recovery_loss::unknown : recovery_loss::nothing;
 }
 
 bool recovery::is_possible() const {
   return (data_.rows || archive_.rows) && (archive_.problem.empty() || request_.choice == recovery_choice::data);
 }
 
-void recovery::require_data_is_newest() const {
-  if (!archive_.problem.empty())
-    throw storage_error("the repository cannot be read, and may have later transactions than the data directories: " +
-                        archive_.problem +
-                        ". Nothing was changed; make the repository readable, or accept the loss with --use=data");
-  if (sources_differ_in_timeline())
-    throw invalid_request(
-        "the repository is of another timeline or ensemble than the data directories; choose --use=repository or "
-        "--use=data");
-  if (archive_.zxid > data_.zxid)
-    throw invalid_request("the repository is ahead of the data directories; choose --use=repository or --use=data");
-  if (archive_.once_held > data_.zxid)
-    throw storage_error("the repository once reached " + to_hex(archive_.once_held) +
-                        ", beyond the data directories, but files are missing or corrupted. Nothing was changed; put "
-                        "the files back, or accept the loss with --use=data");
-}
-
-recovery_plan recovery::plan() const {
-  const auto choice = request_.choice;
+recovery_plan recovery::plan(replacement_input around) const {
   const auto now_ms = env_.now_ms();
-  if (choice == recovery_choice::undecided) require_data_is_newest();
+  around.directory = state_of_data(around.here);
+  around.named_directories = request_.data.size();
+  around.repository = repository_;
+  around.now_ms = now_ms;
+  const auto decided =
+      plan_replacement(around, {replacement_kind::recover_stopped, request_.choice, request_.ignore_lease});
+  // This form of the command does not ask before it writes.
+  if (decided.from_repository && request_.choice == recovery_choice::undecided)
+    throw invalid_request("the repository is ahead of the data directories; choose --use=repository or --use=data");
   const recovery_source* source = &data_;
-  if (choice == recovery_choice::repository) source = &archive_;
+  if (decided.from_repository) source = &archive_;
   if (!source->rows)
     throw storage_error("nothing can be recovered from that source; nothing was changed" +
                         (source->problem.empty() ? "" : ": " + source->problem));
-  auto directories = directories_to_fill(env_, request_);
+  auto directories = targets();
   for (const auto& directory : directories) env_.require_usable(directory, request_.in_place);
   // The mark names the tree, so that nodes with different trees never serve together.
   const auto epoch =
-      std::max(data_.last_epoch.epoch, archive_.last_epoch.epoch) + persistence::epochs_between_histories;
-  const restore_id id{
-      .drill = request_.drill || is_drill(data_.origin.mark) || (!data_.rows && has_drill_mark(env_, request_.data)),
-      .name = "recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8),
-      .epoch = epoch};
-  const auto accepted = first_epoch({data_.last_epoch, archive_.last_epoch, {epoch_of(archive_.once_held)}}, now_ms);
+      std::max(data_.last_epoch.epoch, repository_.last_epoch.epoch) + persistence::epochs_between_histories;
+  const restore_id id{.drill = request_.drill || is_drill(around.directory.data.mark),
+                      .name = "recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8),
+                      .epoch = epoch};
+  const auto accepted =
+      first_epoch({data_.last_epoch, repository_.last_epoch, {epoch_of(repository_.once_held)}}, now_ms);
   // Naming the repository of another ensemble must not make it that of the recovered ensemble.
   const bool is_foreign = source == &data_ && sources_differ_in_timeline();
   const auto repository = inherit_repository(env_, request_.data, !is_foreign);
@@ -268,11 +246,13 @@ recovery_plan recovery::plan() const {
           .loss = loss_of(*source),
           .directories = std::move(directories),
           .repository = repository,
-          .planned_ms = now_ms};
+          .planned_ms = now_ms,
+          .awaited_lease = decided.awaits_lease ? std::optional(repository_.lease) : std::nullopt};
 }
 
 void recovery::execute(const recovery_plan& plan, const progress& told,
                        const std::function<void(const written_directory&)>& on_written) const {
+  if (plan.awaited_lease) await_lease_expiry(env_, *plan.awaited_lease, plan.planned_ms);
   const auto fill = [&](persistence::state_store& to) {
     const auto written = plan.source->rows(to, told);
     if (written->zxid() != plan.source->zxid || written->sum() != plan.source->sum)

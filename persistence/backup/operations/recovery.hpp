@@ -2,7 +2,7 @@
 /// `troupe recover`: a new ensemble from the remaining data directories or from the backup repository, after a quorum is lost for good.
 
 #include <memory>
-#include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/operations/replacement_plan.hpp"
 #include "persistence/backup/repository/coverage.hpp"
 #include "persistence/repair/survivors.hpp"
 #include "persistence/store/memory_store.hpp"
@@ -21,7 +21,6 @@ struct recovery_source {
   lineage origin;
   epoch_chain epochs;
   zab::history_identity parent;  ///< of an ensemble that begins with this tree
-  known_epoch last_epoch;        ///< may be known despite a problem
 };
 
 struct surviving_data : recovery_source {
@@ -29,17 +28,14 @@ struct surviving_data : recovery_source {
   persistence::survivor newest;
   std::vector<persistence::survivor> superseded;  ///< their logs are longer than the newest, but of an older epoch
   std::vector<std::string> notes;
-  zxid_t lost_from = 0;  ///< as in persistence::survivors::result
+  zxid_t lost_from = 0;    ///< as in persistence::survivors::result
+  known_epoch last_epoch;  ///< may be known despite a problem
 };
 
 struct archived_data : recovery_source {
   std::string taken_by;
-  std::vector<std::string> warnings;  ///< contents::problems
   std::optional<gap> open_gap;
-  zxid_t once_held = 0;  ///< the last transaction that was archived, restorable or not
 };
-
-enum class recovery_choice : std::uint8_t { undecided, data, repository };
 
 struct recovery_request {
   std::vector<std::filesystem::path> data;
@@ -48,6 +44,7 @@ struct recovery_request {
   recovery_choice choice = recovery_choice::undecided;
   std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
   bool drill = false;                       ///< the new ensemble never writes backups
+  bool ignore_lease = false;
 };
 
 /// What the choice of a source loses of the other source. Whatever only the lost nodes had is lost in any case.
@@ -68,6 +65,7 @@ struct recovery_plan {
   std::vector<std::filesystem::path> directories;
   inherited_repository repository;
   std::int64_t planned_ms = 0;
+  std::optional<lease_term> awaited_lease{};  ///< replacement_plan::awaits_lease
 };
 
 class recovery {
@@ -82,6 +80,8 @@ class recovery {
   const archived_data& archive() const { return archive_; }
   /// If so, zxids do not tell which source has more writes.
   bool sources_differ_in_timeline() const;
+  /// The directories that the recovery writes.
+  std::vector<std::filesystem::path> targets() const;
   /// `chosen`: data() or archive().
   recovery_loss loss_of(const recovery_source& chosen) const;
   /// False if no source is usable, or if the repository is unreadable and the operator has not chosen the data.
@@ -89,7 +89,8 @@ class recovery {
 
   /// Throws invalid_request if only the operator can choose the source, and
   /// persistence::storage_error if a source or a directory is unusable. The plan refers to this object.
-  recovery_plan plan() const;
+  /// `around`: the survey of the configured node's peers, if the command has one.
+  recovery_plan plan(replacement_input around = {}) const;
   /// Calls `on_written` after each directory.
   void execute(const recovery_plan&, const progress& = no_progress,
                const std::function<void(const written_directory&)>& on_written = {}) const;
@@ -97,7 +98,8 @@ class recovery {
  private:
   void survey_data(const persistence::survivors&, const progress&);
   void read_repository(const progress&);
-  void require_data_is_newest() const;
+  orders::position data_position() const;
+  orders::node_state state_of_data(const local_node&) const;
 
   environment& env_;
   recovery_request request_;
@@ -106,6 +108,7 @@ class recovery {
   std::shared_ptr<persistence::survivors::result> rebuilt_ = std::make_shared<persistence::survivors::result>();
   surviving_data data_;
   archived_data archive_;
+  repository_view repository_;
 };
 
 }  // namespace troupe::backup

@@ -1,5 +1,5 @@
 #pragma once
-/// The id of a restore or a recovery, which the new data directories keep as their mark (persistence/directory/ensemble_mark.hpp).
+/// The id of a restore or a recovery, which the new data directories keep as their mark (DIR/restored).
 /// Its text is [drill:]NAME[-in-SERIES][-at-ZXID][-epoch-EPOCH]. An operator may choose a bare name.
 
 #include <cstdint>

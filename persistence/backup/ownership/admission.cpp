@@ -260,7 +260,8 @@ contents list_as_owner(store& repository, const contents& admitted, const node_h
 void refuse_writer(const std::string& why) {
   throw backup_error(problem_kind::foreign_repository,
                      "the repository has backups of another ensemble: " + why +
-                         "; give each ensemble its own repository, or stop the other ensemble and run " +
+                         ". If these nodes have lost their data, restore it with `troupe restore --replace`. Otherwise "
+                         "give each ensemble its own repository, or stop the other ensemble and run " +
                          take_over_command);
 }
 

@@ -81,6 +81,11 @@ bool lease_renewal::step(task_host& host) {
   return true;
 }
 
+lease_term read_lease_term(const store& repository) {
+  const auto lease = repository.has(lease_name) ? parse_lease(repository.get_text(lease_name)) : std::nullopt;
+  return lease ? lease_term{lease->written_ms, lease->expires_ms} : lease_term{};
+}
+
 void foreign_lease::require_not_renewed() const {
   if (!renewed) return;
   throw backup_error(

@@ -46,6 +46,15 @@ class lease_renewal final : public task {
   std::int64_t duration_ms_;
 };
 
+struct lease_term {
+  std::int64_t written_ms = 0;
+  std::int64_t expires_ms = 0;
+
+  bool operator==(const lease_term&) const = default;
+};
+/// Whoever holds the lease. All 0 if there is no readable lease.
+lease_term read_lease_term(const store&);
+
 /// What a writer knows of the ensemble that used the repository before it.
 struct foreign_lease {
   bool exists = false;

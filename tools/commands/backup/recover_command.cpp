@@ -1,13 +1,15 @@
 /// `troupe recover`: what is left when a quorum is lost for good.
 
+#include <algorithm>
 #include <fstream>
 #include <iostream>
 #include <memory>
 
 #include "cluster/members/membership.hpp"
 #include "persistence/backup/operations/recovery.hpp"
+#include "persistence/directory/pause.hpp"
 #include "tools/commands/backup/command_environment.hpp"
-#include "tools/commands/backup/recover_online.hpp"
+#include "tools/commands/backup/plan_text.hpp"
 #include "tools/commands/backup/running_nodes.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
@@ -24,7 +26,8 @@ using persistence::zxid_text;
 struct recover_options {
   std::vector<std::filesystem::path> data, into;
   backup_place place;
-  std::string use;
+  backup::recovery_choice choice = backup::recovery_choice::undecided;
+  bool ignore_lease = false;
   bool in_place = false;
   bool dry_run = false;
   bool yes = false;
@@ -68,7 +71,6 @@ void print_archive(const recover_options& o, const backup::archived_data& archiv
     std::cout << "No backup repository was considered; --repository names one, which may have later transactions.\n";
     return;
   }
-  for (const auto& warning : archive.warnings) complain(warning);
   if (archive.open_gap) std::cout << archive.open_gap->text() << "\n";
   if (archive.rows)
     std::cout << "The repository holds: " << counted(archive.znodes, "znode") << " as of " << moment_of_source(archive)
@@ -92,13 +94,7 @@ void print_choice(const char* name, const backup::recovery_source& choice, const
     std::cout << "only what the lost nodes acknowledged after " << moment_of_source(choice) << ".\n";
 }
 
-backup::recovery_request recovery_request_of(const recover_options& o) {
-  auto choice = backup::recovery_choice::undecided;
-  if (!o.use.empty()) choice = o.use == "data" ? backup::recovery_choice::data : backup::recovery_choice::repository;
-  return {o.data, o.into, o.in_place, choice, o.place.configured_data()};
-}
-
-void print_recovery_plan(const backup::recovery_plan& plan, bool in_place) {
+void print_recovery_dry_run(const backup::recovery_plan& plan, bool in_place) {
   for (const auto& directory : plan.directories)
     std::cout << directory.string() << " would get the tree as of " << moment_of_source(*plan.source)
               << (in_place ? "; its files would be set aside" : "") << "\n";
@@ -115,9 +111,22 @@ void execute_recovery(const backup::recovery& operation, const backup::recovery_
   });
 }
 
+/// Empty unless the command replaces the data of the configured node.
+backup::replacement_input survey_peers(backup::environment& env, const backup_place& place,
+                                       const std::vector<std::filesystem::path>& targets) {
+  std::error_code ignored;
+  const auto is_own = [&](const auto& one) {
+    return std::filesystem::equivalent(one, place.configured_data(), ignored);
+  };
+  if (!place.node || std::ranges::none_of(targets, is_own)) return {};
+  running_nodes channel(*place.node);
+  return backup::replacement(env, channel, {backup::replacement_kind::recover_stopped}).survey();
+}
+
 int recover_directories(const recover_options& o) {
   command_environment env(o.place);
-  backup::recovery operation(env, recovery_request_of(o));
+  backup::recovery operation(env,
+                             {o.data, o.into, o.in_place, o.choice, o.place.configured_data(), false, o.ignore_lease});
   const auto& data = operation.data();
   const auto& archive = operation.archive();
   try {
@@ -143,9 +152,12 @@ int recover_directories(const recover_options& o) {
                  "nodes that are left, and run `troupe recover --config-file=FILE` beside one of them.\n";
     return std::cout.flush() && operation.is_possible() ? 0 : 1;
   }
-  const auto plan = operation.plan();
+  const auto plan = operation.plan(survey_peers(env, o.place, operation.targets()));
+  if (plan.source->time_ms != 0)
+    std::cout << "The last transaction to keep is " << age_text(plan.source->time_ms) << ".\n";
+  if (plan.awaited_lease) print_lease_wait(*plan.awaited_lease);
   if (o.dry_run) {
-    print_recovery_plan(plan, o.in_place);
+    print_recovery_dry_run(plan, o.in_place);
     return std::cout.flush() ? 0 : 1;
   }
   execute_recovery(operation, plan);
@@ -174,26 +186,35 @@ bool has_node_process(const std::filesystem::path& data) {
   return false;
 }
 
+int recover_running_nodes(const recover_options& o, const node_config& node) {
+  if (!node.peer_address)
+    throw std::runtime_error(
+        "this standalone node runs, and needs no quorum. Nothing was changed; see `troupe restore`");
+  command_environment env(o.place);
+  running_nodes channel(node);
+  backup::replacement operation(env, channel, {backup::replacement_kind::recover_running, o.choice, o.ignore_lease});
+  const auto& now = operation.survey();
+  print_recovery_plan(now, operation.plan());
+  if (!o.dry_run) {
+    require_yes("Recover?", o.yes || o.in_place);
+    operation.execute();
+  }
+  std::cout << (o.dry_run ? "Nothing was changed.\n" : "Recovered: the ensemble serves, and has committed a write.\n");
+  return std::cout.flush() ? 0 : 1;
+}
+
 int recover_configured_node(recover_options& o, const node_config& node) {
   require_owner_rights(node);
-  if (has_node_process(node.data_dir) || (o.yes && node.peer_address)) {
-    if (!node.peer_address)
-      throw std::runtime_error(
-          "this standalone node runs, and needs no quorum. Nothing was changed; see `troupe restore`");
-    const auto consent = o.yes || o.in_place ? recovery_consent::given : recovery_consent::ask;
-    return recover_online(node, o.place, recovery_request_of(o).choice,
-                          o.dry_run ? recovery_consent::dry_run : consent);
-  }
+  if (has_node_process(node.data_dir) || (o.yes && node.peer_address)) return recover_running_nodes(o, node);
   o.data = {node.data_dir};
   o.in_place |= o.yes;
-  command_environment env(o.place);
-  if (o.in_place && node.peer_address) require_no_serving_peer(node, env);
   return recover_directories(o);
 }
 
 int recover(recover_options& o) {
   complete_optional_repository(o.place);
-  if (o.use == "repository" && !o.place.is_named()) throw usage_error("recover: --repository=WHERE is missing");
+  if (o.choice == backup::recovery_choice::repository && !o.place.is_named())
+    throw usage_error("recover: --repository=WHERE is missing");
   if (!o.data.empty()) return recover_directories(o);
   if (!o.place.node)
     throw usage_error(
@@ -225,9 +246,16 @@ run_command add_recover(CLI::App& app) {
       ->excludes("--into");
   command->add_flag("--yes", options->yes, "carries out the plan without asking")->excludes("--data", "--into");
   add_place_options(*command, options->place);
-  command->add_option("--use", options->use, "`data` or `repository`; the command says when you must choose")
+  const auto choose = [options](const std::string& source) {
+    options->choice = source == "data" ? backup::recovery_choice::data : backup::recovery_choice::repository;
+  };
+  command
+      ->add_option_function<std::string>("--use", choose,
+                                         "`data` or `repository`; the command says when you must choose")
       ->type_name("SOURCE")
       ->check(CLI::IsMember({"data", "repository"}));
+  command->add_flag("--ignore-lease", options->ignore_lease,
+                    "recovers at once, although the repository shows that the other nodes may be alive");
   command->add_flag("--dry-run", options->dry_run, "only prints the plan");
   return [options] { return recover(*options); };
 }

@@ -14,9 +14,9 @@
 #include "persistence/log/high_water.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/plan_text.hpp"
 #include "tools/commands/backup/restore_directory.hpp"
-#include "tools/commands/backup/restore_ensemble.hpp"
-#include "tools/commands/backup/restore_text.hpp"
+#include "tools/commands/backup/running_nodes.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
@@ -60,7 +60,7 @@ backup::restore_plan plan_restore(const backup::ensemble_restore& operation) {
   return with_progress("reading the backup", [&](const auto& told) { return operation.plan(told); });
 }
 
-void print_restore_plan(const backup::restore_plan& plan) {
+void print_dry_run(const backup::restore_plan& plan) {
   const auto& point = plan.point;
   std::cout << counted(point.znodes, "znode") << " as of " << zxid_text(point.zxid)
             << " would be restored; nothing was changed\n";
@@ -88,8 +88,59 @@ void restore_nodes(const restore_options& o, const backup::ensemble_restore& ope
   const auto result = with_progress("restoring", [&](const auto& told) { return operation.execute(told, on_written); });
   print_restore_point(result.point);
   for (const auto& directory : created) give_to_service_user(directory, o.place);
+  std::cout << "This data founds a new ensemble. It cannot join the ensemble that was backed up.\n";
   if (backup::is_drill(result.mark)) std::cout << "This is a drill: the restored ensemble never writes backups.\n";
-  std::cout << "On another machine: the same with --mark=" << result.mark << ", or an empty data-dir\n";
+  std::cout << "On another machine: the same with --restore-id=" << result.mark << ", or an empty data-dir\n";
+  // Scripts that were written for earlier releases find the id by this name.
+  std::cout << "Earlier releases call that option --mark=" << result.mark << ", which still works.\n";
+}
+
+/// A standalone node has no peer port. A new session is a write.
+void await_session(backup::environment& env, const node_source& node) {
+  ensemble_options own;
+  own.node = node;
+  const auto options = own.connection();
+  const auto due_ms = env.now_ms() + backup::reachable_nodes::default_timeout_ms / 5;
+  for (;; env.sleep_ms(backup::reachable_nodes::poll_ms)) {
+    try {
+      const client connected(options);
+      return;
+    } catch (const std::runtime_error& e) {
+      if (env.now_ms() > due_ms)
+        throw std::runtime_error(std::string("the data is restored, but the node opens no session: ") + e.what() +
+                                 "; see its server log");
+    }
+  }
+}
+
+void restore_ensemble(backup::environment& env, const restore_options& o, const node_config& node) {
+  require_owner_rights(node);
+  running_nodes channel(node);
+  backup::replacement operation(env, channel,
+                                {.kind = backup::replacement_kind::restore, .replace_serving = o.replace});
+  const auto& now = operation.survey();
+  auto request = restore_request_of(o);
+  request.logs = with_earlier_data({node.data_dir});
+  const auto& plan =
+      *while_reading("reading the backup", [&](const auto& told) { return &operation.plan(request, told); });
+  print_restore_plan(now, plan);
+  if (o.dry_run) {
+    std::cout << "Nothing was changed.\n";
+    return;
+  }
+  operation.require_consent();
+  require_yes("Restore?", o.yes);
+  if (operation.execute().empty()) give_to_service_user(node.data_dir, o.place);
+  if (now.runs && !node.peer_address) await_session(env, o.place.source);
+  if (now.runs)
+    std::cout << "Restored: the ensemble serves, and has committed a write.\n";
+  else if (!node.peer_address || !plan.members.members.empty())
+    std::cout << "Restored. Start " << backup::node_list_text({node.id}) << ".\n";
+  else
+    std::cout << "Restored " << backup::node_list_text({node.id})
+              << ". Each other node must give up its data first: run `touch DATA-DIR/resync` on its machine,\nor this "
+                 "command with --to-zxid="
+              << zxid_text(plan.restored.point.zxid) << ". Then start all nodes.\n";
 }
 
 void restore_subtree(const restore_options& o, backup::restore_plan plan) {
@@ -192,8 +243,8 @@ int restore_command(restore_options& o) {
   if (!is_ensemble && o.into.empty() != is_subtree)
     throw usage_error(
         "restore: give --config-file=FILE or --zoo-cfg=FILE to restore the ensemble; or give either --into=DATA-DIR to "
-        "restore a node, or --server=HOST:PORT --path=/a to restore a subtree "
-        "into a running ensemble");
+        "found a new ensemble, or --server=HOST:PORT --path=/a to restore a subtree into a running ensemble. A "
+        "single node needs no restore: start it with an empty data directory, and it copies from the others");
   if (is_subtree ? o.replace : o.remove)
     throw usage_error("restore: --delete is for a subtree (--path), and --replace for whole nodes");
   if (is_subtree && o.path.empty())
@@ -201,14 +252,14 @@ int restore_command(restore_options& o) {
   try {
     command_environment env(o.place);
     if (is_ensemble) {
-      restore_ensemble(env, o.place, restore_request_of(o), {o.replace, o.dry_run, o.yes});
+      restore_ensemble(env, o, *o.place.node);
       return std::cout.flush() ? 0 : 1;
     }
     const backup::ensemble_restore operation(env, restore_request_of(o));
     if (is_subtree)
       restore_subtree(o, plan_restore(operation));
     else if (o.dry_run)
-      print_restore_plan(plan_restore(operation));
+      print_dry_run(plan_restore(operation));
     else
       restore_nodes(o, operation);
   } catch (const backup::archive_gap& e) {
@@ -245,13 +296,15 @@ void add_moment_options(CLI::App& command, restore_options& o) {
 
 void add_directory_options(CLI::App& command, restore_options& o) {
   command.option_defaults()->group("Into directories, without contact to any node");
-  auto* into = command.add_option("--into", o.into, "an empty data-dir; repeatable, for each node of a machine")
-                   ->type_name("DATA-DIR")
-                   ->allow_extra_args(false);
+  auto* into =
+      command
+          .add_option("--into", o.into, "an empty data-dir of a new ensemble; repeatable, for each node of a machine")
+          ->type_name("DATA-DIR")
+          ->allow_extra_args(false);
   command.add_flag("--drill", o.drill, "the restored ensemble never writes backups")->needs(into);
   command
       .add_option("--restore-id,--ensemble-id,--mark", o.mark,
-                  "repeats on this machine the restore that printed this id after --mark")
+                  "repeats on this machine the restore that printed this id")
       ->type_name("ID")
       ->needs(into);
   command

@@ -12,8 +12,7 @@
 #include "actors/io/socket.hpp"
 #include "actors/io/tls_stream.hpp"
 #include "actors/peer/command_exchange.hpp"
-#include "persistence/backup/operations/node_orders.hpp"
-#include "persistence/directory/directory_state.hpp"
+#include "persistence/directory/pause.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 
@@ -115,19 +114,6 @@ running_nodes::running_nodes(node_config file) : file_(std::move(file)), secrets
   if (!file_.link_tls.certificate.empty()) tls_ = tls::load(file_.link_tls, tls::other_end::node).context;
 }
 
-zab::membership running_nodes::members() const {
-  auto all = file_.membership();
-  try {
-    if (const auto known = persistence::read_directory(file_.data_dir).usable_members(all))
-      all.members.insert(all.members.begin(), known->members.begin(), known->members.end());
-  } catch (const persistence::storage_error& e) {
-    complain(e.what());
-  }
-  // Behind NAT, a machine may not reach its own public address.
-  if (file_.peer_address) all.members.push_back({.id = file_.id, .address = *file_.peer_address});
-  return all;
-}
-
 running_nodes::answer running_nodes::ask(const call& one, bool with_tls) const try {
   peer_port_connection connection(one.address, file_.link_timeout_ms);
   if (with_tls) {
@@ -160,11 +146,20 @@ std::vector<running_nodes::answer> running_nodes::exchange(const std::vector<cal
   return answers;
 }
 
-void running_nodes::carry_out_here(backup::environment& env, const orders::order& given) {
-  const paused_node paused(file_.data_dir);
-  while_reading("restoring", [&](const auto& told) {
-    backup::carry_out(env, given, backup::on_this_machine(file_.data_dir, file_.membership()), told);
-  });
+backup::local_node running_nodes::here() const {
+  return {file_.id, file_.data_dir, file_.membership(), file_.peer_address};
+}
+
+bool running_nodes::runs_here() const { return persistence::is_used_by_node(file_.data_dir); }
+
+void running_nodes::while_paused(const std::function<void(const backup::ordered_directory&)>& work) {
+  const auto replace = [this](const backup::ordered_directory::writer& write) {
+    return with_progress("restoring", [&](const auto& told) {
+      return backup::on_this_machine(file_.data_dir, {}, told).replace(write);
+    });
+  };
+  const persistence::paused_node paused(file_.data_dir);
+  work({file_.data_dir, file_.membership(), replace});
 }
 
 void require_owner_rights(const node_config& config) {

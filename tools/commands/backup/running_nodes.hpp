@@ -3,22 +3,18 @@
 
 #include "actors/config/configuration.hpp"
 #include "persistence/backup/operations/reachable_nodes.hpp"
-#include "persistence/directory/pause.hpp"
 
 namespace troupe::tools {
-
-using persistence::paused_node;
 
 class running_nodes final : public backup::node_channel {
  public:
   /// Throws std::runtime_error if this user cannot read the credentials.
   explicit running_nodes(node_config file);
 
-  /// Those of the data directory, and those of the file. An id may occur with two addresses.
-  zab::membership members() const;
-
   std::vector<answer> exchange(const std::vector<call>&) override;
-  void carry_out_here(backup::environment&, const orders::order&) override;
+  backup::local_node here() const override;
+  bool runs_here() const override;
+  void while_paused(const std::function<void(const backup::ordered_directory&)>& work) override;
 
  private:
   answer ask(const call&, bool with_tls) const;

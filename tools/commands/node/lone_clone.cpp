@@ -4,8 +4,7 @@
 
 #include "actors/node/startup.hpp"
 #include "persistence/backup/operations/recovery.hpp"
-#include "persistence/directory/known_members.hpp"
-#include "persistence/directory/older_copies.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 
 namespace troupe::tools {
@@ -14,7 +13,8 @@ void detach_lone_clone(const node_config& file) {
   if (!actors::plan_start(file, persistence::read_directory(file.data_dir)).detaches_clone) return;
   const backup_place no_repository{};
   command_environment env(no_repository);
-  backup::recovery operation(env, {.data = {file.data_dir}, .in_place = true, .choice = backup::recovery_choice::data, .drill = true});
+  backup::recovery operation(
+      env, {.data = {file.data_dir}, .in_place = true, .choice = backup::recovery_choice::data, .drill = true});
   operation.survey();
   const auto plan = operation.plan();
   const auto report = [](const backup::written_directory& made) {

@@ -1,0 +1,193 @@
+#include "persistence/backup/operations/replacement.hpp"
+
+#include <algorithm>
+
+#include "base/hex.hpp"
+#include "persistence/backup/operations/replacement_input.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
+#include "persistence/directory/small_files.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+/// An older survey is repeated before the first change, because the lost nodes may be back.
+constexpr std::int64_t survey_lifetime_ms = 1'000;
+/// How long the nodes may take to notice a disaster, or to elect a leader after all.
+constexpr std::int64_t election_settles_ms = 15'000;
+/// How long they may take to report a connection that has just been opened or closed.
+constexpr std::int64_t connections_settle_ms = 3'000;
+
+bool has_quorum_of(const ensemble_survey& nodes, bool orders::node_state::*property) {
+  return std::ranges::any_of(nodes.states, [&](const orders::node_state& one) {
+    return one.members.quorum(
+        nodes.ids_where([&](const auto& other) { return other.*property && other.data.mark == one.data.mark; }));
+  });
+}
+
+/// Those of the data directory, and those of the file. An id may occur with two addresses.
+zab::membership members_to_ask(const replacement_input& now) {
+  if (!now.here.peer_address) return {};
+  auto all = now.directory.members;
+  all.members.insert(all.members.end(), now.here.listed.members.begin(), now.here.listed.members.end());
+  // Behind NAT, a machine may not reach its own public address.
+  all.members.push_back({.id = now.here.id, .address = *now.here.peer_address});
+  return all;
+}
+
+}  // namespace
+
+replacement::replacement(environment& env, node_channel& channel, replacement_request request, std::int64_t timeout_ms)
+    : env_(env), channel_(channel), request_(request), nodes_(env, channel, timeout_ms) {}
+
+bool replacement::has_settled() const {
+  const auto& nodes = now_.nodes;
+  if (request_.kind != replacement_kind::recover_running)
+    return nodes.hidden().empty() && (!now_.runs || nodes.serving_without(now_.here.id).empty());
+  if (has_quorum_of(nodes, &orders::node_state::serving)) return true;
+  return nodes.ids_where(&orders::node_state::serving).empty() && nodes.hidden().empty() &&
+         !has_quorum_of(nodes, &orders::node_state::intact);
+}
+
+const replacement_input& replacement::survey() {
+  now_.here = channel_.here();
+  now_.directory = state_of_directory(env_, now_.here);
+  const auto first = members_to_ask(now_);
+  const auto settles_ms =
+      request_.kind == replacement_kind::recover_running ? election_settles_ms : connections_settle_ms;
+  for (std::optional<std::int64_t> due_ms;; env_.sleep_ms(reachable_nodes::poll_ms)) {
+    now_.nodes = nodes_.survey(first);
+    now_.runs = channel_.runs_here();
+    now_.now_ms = env_.now_ms();
+    if (!due_ms) due_ms = now_.now_ms + settles_ms;
+    if (has_settled() || now_.now_ms >= *due_ms) break;
+  }
+  // The survey may have waited for another command that has replaced the data.
+  now_.directory = state_of_directory(env_, now_.here);
+  return now_;
+}
+
+const announced_replacement& replacement::plan(restore_request moment, const progress& told) {
+  const bool restores = request_.kind == replacement_kind::restore;
+  if (!restores && (request_.choice != recovery_choice::data || !request_.ignore_lease))
+    now_.repository = view_repository(env_, now_.here.data, {now_.here.data});
+  plan_ = {plan_replacement(now_, request_)};
+  if (restores)
+    prepare_restore(std::move(moment), told);
+  else
+    date_recovery();
+  return plan_;
+}
+
+/// The nodes do not report the time of a transaction, but the transaction log on this machine has it.
+void replacement::date_recovery() try {
+  if (plan_.zxid() == plan_.archived.last) plan_.time_ms = now_.repository.last_epoch.time_ms;
+  const auto& own = now_.nodes.find(now_.here.id)->data;
+  if (plan_.time_ms != 0 || plan_.from_repository || own.last == 0 || own.mark != plan_.newest.mark) return;
+  if (const auto last = node_log(env_.open_node(now_.here.data)).record_at(own.last)) plan_.time_ms = time_of(*last);
+  plan_.time_is_exact = own.last == plan_.zxid();
+} catch (const std::runtime_error& e) {
+  env_.warn(std::string("the age of the data is unknown: ") + e.what());
+}
+
+void replacement::prepare_restore(restore_request request, const progress& told) {
+  request.drill = is_drill(now_.directory.data.mark);
+  request.into = {now_.here.data};
+  request.replace = true;
+  request.node_runs = now_.runs;
+  request.epoch_of_peers = plan_.epoch_of_nodes;
+  request.repeatable = now_.here.peer_address && plan_.members.members.empty();
+  plan_.restored = restore_.emplace(env_, request).plan(told);
+  plan_.restored.restored.reset();
+  const auto& point = plan_.restored.point;
+  plan_.lost_until = point.left_out_until;
+  if (now_.nodes.find(now_.here.id) != nullptr) plan_.restored.replaced.clear();
+  for (const auto& old : plan_.restored.replaced) plan_.lost_until = std::max(plan_.lost_until, old.last.value_or(0));
+  for (const auto& one : now_.nodes.states) {
+    if (one.data.last == 0) continue;
+    if (!same_timeline(restore_->source(), {one.data.history, one.data.mark})) {
+      plan_.of_other_history.push_back(one.id);
+      continue;
+    }
+    plan_.lost_until = std::max(plan_.lost_until, one.data.last);
+    if (one.data.last > point.zxid && point.archive_ends_early && !request.when.allow_gap)
+      throw archive_gap("only " + to_hex(point.zxid) + " can be reached here, but " + node_list_text({one.id}) +
+                        " has transactions up to " + to_hex(one.data.last) +
+                        " that may be from before that moment; run this command on its machine");
+  }
+}
+
+void replacement::require_consent() const {
+  if (plan_.replaces_serving && !request_.replace_serving)
+    throw invalid_request(
+        "the ensemble still serves. Nothing was changed; add --replace to give up its present tree, or bring back "
+        "single znodes with `troupe undelete`");
+}
+
+/// New data fences the old nodes, so a quorum that has formed while the operator read the plan must stop the command.
+void replacement::require_current_plan() {
+  if (env_.now_ms() - now_.now_ms <= survey_lifetime_ms) return;
+  replacement again(env_, channel_, request_);
+  again.now_.repository = now_.repository;
+  again.plan_ = {plan_replacement(again.survey(), request_)};
+  again.require_consent();
+  const auto returned = again.now_.nodes.ids_where([this](const auto& node) { return !now_.nodes.find(node.id); });
+  if (!returned.empty())
+    throw std::runtime_error("the plan is outdated, because " + node_list_text(returned) +
+                             " can be reached now. Nothing was changed; run this command again");
+}
+
+void replacement::while_paused(const std::function<void(const ordered_directory&)>& work) {
+  channel_.while_paused([&](const ordered_directory& directory) {
+    if (nodes_.still_answers(now_.here.id))
+      throw invalid_request(node_list_text({now_.here.id}) + " still answers while the node on " +
+                            now_.here.data.string() +
+                            " is paused, so that node is a clone. Nothing was changed; give it `members` of its own");
+    work(directory);
+  });
+}
+
+lineage replacement::recover(orders::order found) {
+  found.first_epoch = plan_.first_epoch;
+  if (plan_.from_repository) {
+    if (request_.choice == recovery_choice::undecided && plan_.newest.last != 0) found.target = plan_.newest;
+    found.target.last = plan_.archived.last;
+  }
+  found = nodes_.order_for(plan_.source, std::move(found));
+  // Only the command reads the repository.
+  if (plan_.from_repository) while_paused([&](const auto& directory) { carry_out(env_, found, directory); });
+  auto founded = nodes_.await_founding(found, !plan_.from_repository);
+  nodes_.make_follow(founded, plan_.members, false, plan_.wanted_voters);
+  return founded;
+}
+
+/// This node stays paused until the others have let go of the old ensemble.
+lineage replacement::restore(const orders::order& found, std::filesystem::path& set_aside) {
+  lineage founded;
+  const auto write = [&](const std::filesystem::path& staged, persistence::medium& on, const progress& told) {
+    const auto result = restore_.value().execute_in(staged, told);
+    founded = {result.history, result.mark};
+    if (found.members.voters() > 1) persistence::write_origin(staged, {make_zxid(result.epoch, 1), true}, on);
+    if (!found.members.members.empty()) record_order(found, staged, now_.here.listed, on);
+  };
+  while_paused([&](const ordered_directory& directory) {
+    set_aside = directory.replace(write);
+    nodes_.make_follow(founded, plan_.members, true, plan_.wanted_voters);
+  });
+  return founded;
+}
+
+std::filesystem::path replacement::execute() {
+  require_consent();
+  if (plan_.awaits_lease) await_lease_expiry(env_, now_.repository.lease, now_.now_ms);
+  require_current_plan();
+  nodes_.claim(plan_.source);
+  const orders::order found{
+      .what = orders::verb::found, .members = plan_.members, .wanted_voters = plan_.wanted_voters};
+  std::filesystem::path set_aside;
+  const auto founded = restore_ ? restore(found, set_aside) : recover(found);
+  if (now_.runs && now_.here.peer_address) nodes_.await_write(founded.mark);
+  return set_aside;
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,240 @@
+#include "persistence/backup/operations/replacement_plan.hpp"
+
+#include <algorithm>
+
+#include "base/hex.hpp"
+#include "base/text.hpp"
+#include "cluster/members/members_file.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
+
+namespace troupe::backup {
+
+namespace {
+
+using orders::node_state;
+
+std::vector<node_id> answering(const ensemble_survey& nodes) {
+  return nodes.ids_where([](const node_state&) { return true; });
+}
+
+/// A copy of the configuration on another machine names the real nodes, and gives no rights to their data.
+void require_own_node(const replacement_input& now) {
+  const auto name = node_list_text({now.here.id});
+  if (const auto* own = now.nodes.find(now.here.id);
+      own != nullptr && (!now.runs || own->data.mark != now.directory.data.mark))
+    throw invalid_request(name + " runs, but not on " + now.here.data.string() +
+                          " of this machine. Nothing was changed; run this command beside that node, with its own "
+                          "configuration. A drill needs `members` of its own");
+}
+
+void require_no_other_quorum(const replacement_input& now, replacement_kind kind) {
+  const auto serving = now.nodes.ids_where(&node_state::serving);
+  if (kind != replacement_kind::restore && !serving.empty())
+    throw std::runtime_error("a quorum serves, with " + node_list_text(serving) +
+                             ". Nothing was changed; `troupe status` shows how to bring back the other nodes");
+  if (const auto apart = now.nodes.serving_without(now.here.id); !apart.empty())
+    throw invalid_request("a quorum serves, with " + node_list_text(apart) + ", and " + node_list_text({now.here.id}) +
+                          " of this machine is not connected to it. Nothing was changed; run this command on the "
+                          "machine of a voter that serves. A drill or a clone needs `members` of its own");
+}
+
+void require_all_answers(const replacement_input& now, replacement_kind kind) {
+  const bool must_answer = kind == replacement_kind::recover_running || (now.runs && now.here.peer_address);
+  if (must_answer && now.nodes.find(now.here.id) == nullptr)
+    throw std::runtime_error(node_list_text({now.here.id}) +
+                             " does not answer at its peer port. Nothing was changed; start it, or wait until it has "
+                             "loaded its data");
+  if (const auto hidden = now.nodes.hidden(); !hidden.empty())
+    throw std::runtime_error("this command gets no answer from " + node_list_text(hidden) +
+                             ", but other nodes do. Nothing was changed; check the firewall, upgrade an earlier "
+                             "release, or stop what is not to take part");
+}
+
+void require_drill_apart(const replacement_input& now) {
+  auto drills = now.nodes.ids_where([](const node_state& node) { return is_drill(node.data.mark); });
+  if (drills.empty() && is_drill(now.directory.data.mark)) drills = {now.here.id};
+  const auto real =
+      now.nodes.ids_where([](const node_state& node) { return !is_drill(node.data.mark) && node.offered().last != 0; });
+  if (!drills.empty() && !real.empty())
+    throw invalid_request("a restore drill includes " + node_list_text(drills) + ", but not " + node_list_text(real) +
+                          ". Nothing was changed; give the drill `members` of its own, or stop its nodes");
+}
+
+const node_state& newest_node(const ensemble_survey& nodes, const node_state& own) {
+  const auto* newest = &own;
+  for (const auto& node : nodes.states)
+    if (is_older(newest->offered(), node.offered())) newest = &node;
+  return *newest;
+}
+
+void require_one_current_history(const ensemble_survey& nodes, const node_state& newest, recovery_choice choice) {
+  const auto forks =
+      nodes.ids_where([&](const node_state& node) { return conflicts(node.offered(), newest.offered()); });
+  if (!forks.empty() && choice != recovery_choice::repository)
+    throw invalid_request("the history of " + node_list_text(forks) + " differs from that of " +
+                          node_list_text({newest.id}) +
+                          ": each has writes that the other lacks. Nothing was changed; stop the nodes whose data you "
+                          "do not want, and run this command on one of the others");
+  const auto is_fenced = [&](const node_state& node) {
+    return node.fenced_by != 0 && node.data.mark == newest.data.mark;
+  };
+  if (choice == recovery_choice::undecided && (is_fenced(newest) || std::ranges::any_of(nodes.states, is_fenced)))
+    throw invalid_request(
+        "the data is fenced: other nodes were recovered before, have later writes, and may serve. Nothing was "
+        "changed. Only if those nodes are gone for good, choose --use=repository or --use=data");
+}
+
+void choose_source(replacement_plan& plan, const repository_view& repository, recovery_choice choice) {
+  plan.from_repository = choice == recovery_choice::repository;
+  // A drill has the configuration of production, whose repository it does not inherit unless the operator says so.
+  if (!plan.from_repository && (choice == recovery_choice::data || is_drill(plan.newest.mark))) return;
+  if (!repository.named && repository.remembered)  // Beside a zoo.cfg, `backup` is only a flag.
+    throw invalid_request(
+        "this node has used a backup repository, which may have later transactions, but the command names "
+        "none. Nothing was changed; name it with --repository=WHERE, or accept the loss with --use=data");
+  if (!repository.problem.empty())
+    throw persistence::storage_error(
+        "the repository cannot be read, and may have later transactions than the nodes: " + repository.problem +
+        ". Nothing was changed; make it readable, or accept the loss with --use=data");
+  plan.archived = repository.end;
+  if (plan.from_repository) return;
+  if (plan.newest.last != 0 && plan.archived.last != 0 && !are_comparable(plan.newest, plan.archived))
+    throw invalid_request(
+        "the repository is of another timeline or ensemble than the nodes; choose --use=repository or --use=data");
+  plan.from_repository = plan.archived.last > plan.newest.last;
+  if (repository.once_held > plan.zxid())
+    throw invalid_request("the repository once reached " + to_hex(repository.once_held) +
+                          ", but files are missing or corrupted. Nothing was changed; put the files back, or accept "
+                          "the loss with " +
+                          (plan.from_repository ? "--use=repository" : "--use=data"));
+}
+
+/// The first epoch needs every voter, so members that do not take part become observers. Without that epoch nothing would fence
+/// their old data. `all_vote`: observers that take part become voters.
+void choose_members(replacement_plan& plan, const replacement_input& now, const node_state& planner, bool all_vote) {
+  const auto& before = planner.members;
+  const auto& addresses = now.nodes.addresses;
+  const auto takes_part = [&](node_id id) { return id == now.here.id || now.nodes.find(id) != nullptr; };
+  const bool changes_votes =
+      all_vote || std::ranges::any_of(before.members, [&](auto& one) { return !one.observer && !takes_part(one.id); });
+  for (const auto& [id, address] : addresses) {
+    const auto* known = before.find(id);
+    if (known == nullptr && !(all_vote && takes_part(id))) continue;
+    auto one = known != nullptr ? *known : zab::member{.id = id};
+    if (known == nullptr || !members::names_host(one.address)) one.address = address;
+    if (changes_votes)
+      one = {.id = id, .observer = !takes_part(id) || (one.observer && !all_vote), .address = one.address};
+    plan.members.members.push_back(one);
+  }
+  plan.members.version = before.version;
+  // If only observers are left, they are a standby site. The other site must not get votes merely by coming back.
+  if (std::ranges::none_of(before.members, [&](auto& one) { return before.votes(one.id) && takes_part(one.id); }))
+    return;
+  plan.wanted_voters = std::max(planner.wanted_voters, static_cast<std::uint8_t>(changes_votes ? before.voters() : 0));
+}
+
+void plan_restore(replacement_plan& plan, const replacement_input& now, const node_state& own) {
+  if (!own.members.votes(now.here.id))
+    throw invalid_request(node_list_text({now.here.id}) +
+                          " is not a voter. Nothing was changed; run this command on the machine of a voter, or run "
+                          "`troupe recover` first");
+  plan.replaces_serving = now.runs && !now.here.peer_address;
+  if (!now.here.peer_address) return;
+  plan.replaces_serving = !now.nodes.ids_where(&node_state::serving).empty();
+  auto present = answering(now.nodes);
+  if (!now.runs) present.push_back(now.here.id);
+  // The voters that are left out must not be a quorum, or both would serve. This node may have missed a change of the members.
+  if (own.members.quorum(present) && newest_node(now.nodes, own).members.quorum(present))
+    return choose_members(plan, now, own, false);
+  if (now.nodes.states.empty() && !now.here.listed.quorum(present)) return;
+  throw invalid_request("a restore needs a majority of the voters, but reaches only " + node_list_text(present) +
+                        ". Nothing was changed; start the other nodes, with or without data. Only if they are gone "
+                        "for good, run `troupe recover` first");
+}
+
+void plan_recovery(replacement_plan& plan, const replacement_input& now, const node_state& own,
+                   const replacement_request& request) {
+  const bool is_stopped = request.kind == replacement_kind::recover_stopped;
+  const ensemble_survey nobody;
+  const auto& survivors = is_stopped ? nobody : now.nodes;
+  const auto& newest = newest_node(survivors, own);
+  require_one_current_history(survivors, newest, request.choice);
+  plan.newest = newest.offered();
+  choose_source(plan, now.repository, request.choice);
+  const auto present_voters =
+      now.nodes.ids_where([&](const node_state& node) { return newest.members.votes(node.id); });
+  const bool lacks_voters = newest.members.voters() > present_voters.size() + now.named_directories;
+  // A drill fences nobody.
+  plan.awaits_lease = lacks_voters && !request.ignore_lease && !is_drill(plan.newest.mark) &&
+                      now.repository.lease.expires_ms > now.now_ms;
+  if (is_stopped) return;
+  if (plan.zxid() == 0)
+    throw std::runtime_error(plan.from_repository
+                                 ? "the repository has no backup for this ensemble; nothing was changed"
+                                 : "no reachable node has data. Nothing was changed; use `troupe restore`, or `troupe "
+                                   "recover --data` for the corrupt data of a stopped node");
+  plan.first_epoch = first_epoch({{plan.epoch_of_nodes}, now.repository.last_epoch}, now.now_ms);
+  if (!plan.from_repository) plan.source = newest.id;
+  choose_members(plan, now, newest, true);
+}
+
+}  // namespace
+
+const node_state* ensemble_survey::find(node_id id) const {
+  const auto found = std::ranges::find(states, id, &node_state::id);
+  return found == states.end() ? nullptr : &*found;
+}
+
+std::vector<node_id> ensemble_survey::ids_where(const std::function<bool(const node_state&)>& holds) const {
+  std::vector<node_id> ids;
+  for (const auto& node : states)
+    if (holds(node)) ids.push_back(node.id);
+  return ids;
+}
+
+std::vector<node_id> ensemble_survey::hidden() const {
+  std::vector<node_id> ids;
+  for (const auto& one : absent) {
+    const auto sees_it = [&](const node_state& node) { return std::ranges::count(node.connected, one.first) != 0; };
+    if (std::ranges::any_of(states, sees_it)) ids.push_back(one.first);
+  }
+  return ids;
+}
+
+std::vector<node_id> ensemble_survey::serving_without(node_id id) const {
+  return ids_where([id](const node_state& node) {
+    return node.serving && node.id != id && std::ranges::count(node.connected, id) == 0;
+  });
+}
+
+replacement_plan plan_replacement(const replacement_input& now, const replacement_request& request) {
+  require_own_node(now);
+  require_no_other_quorum(now, request.kind);
+  require_all_answers(now, request.kind);
+  require_drill_apart(now);
+  replacement_plan plan{.source = now.here.id};
+  for (const auto& node : now.nodes.states)
+    plan.epoch_of_nodes = std::max({plan.epoch_of_nodes, node.accepted_epoch, node.offered().epoch});
+  const auto* answer = now.nodes.find(now.here.id);
+  const auto& own = answer != nullptr ? *answer : now.directory;
+  if (request.kind == replacement_kind::restore)
+    plan_restore(plan, now, own);
+  else
+    plan_recovery(plan, now, own, request);
+  return plan;
+}
+
+bool are_comparable(const orders::position& nodes, const orders::position& archived) {
+  if (conflicts(nodes, archived)) return false;
+  if (same_timeline({nodes.history, nodes.mark}, {archived.history, archived.mark})) return true;
+  // The nodes were recovered or restored, and have taken no backup since.
+  return std::ranges::any_of(nodes.history.ancestors, [&](const zab::ancestor& one) {
+    return one.id == archived.history.id && one.branch_zxid >= archived.last;
+  });
+}
+
+std::string node_list_text(const std::vector<node_id>& ids) {
+  return (ids.size() == 1 ? "node " : "nodes ") + joined(ids, ", ", [](node_id id) { return std::to_string(id); });
+}
+
+}  // namespace troupe::backup

@@ -1,0 +1,138 @@
+// The guards of `restore` and `recover`.
+
+#include "persistence/backup/operations/replacement_plan.hpp"
+
+#include <doctest/doctest.h>
+
+namespace troupe::backup {
+
+namespace {
+
+/// Three voters with equal data. The command runs on the machine of node 1.
+struct planned_ensemble {
+  replacement_input now;
+  replacement_request request;
+
+  planned_ensemble() {
+    now.here = {.id = 1, .data = "data", .peer_address = endpoint{"host1", 1}};
+    for (node_id id = 1; id <= 3; ++id) {
+      now.nodes.addresses[id] = {"host" + std::to_string(id), 1};
+      now.nodes.absent[id] = "down";
+      now.here.listed.members.push_back({.id = id, .address = now.nodes.addresses[id]});
+    }
+    now.directory = {.id = 1, .members = now.here.listed, .data = {.epoch = 1, .last = make_zxid(1, 5)}};
+  }
+
+  void run(const std::vector<node_id>& ids, bool serving) {
+    for (const auto id : ids) {
+      auto& node = now.nodes.states.emplace_back(now.directory);
+      node.id = id;
+      node.serving = serving;
+      node.connected = ids;
+      now.nodes.absent.erase(id);
+      now.runs |= id == 1;
+    }
+  }
+  replacement_plan plan() const { return plan_replacement(now, request); }
+  bool refuses(const char* why) const try {
+    plan();
+    return false;
+  } catch (const std::runtime_error& e) {
+    return doctest::Contains(why).checkWith(e.what());
+  }
+};
+
+TEST_CASE_FIXTURE(planned_ensemble, "a recovery has the same guards for a stopped node and for a running one") {
+  const auto holds_for_both = [&](const std::function<void(replacement_input&)>& change, const char* why) {
+    for (const auto kind : {replacement_kind::recover_running, replacement_kind::recover_stopped}) {
+      auto copy = *this;
+      copy.request.kind = kind;
+      change(copy.now);
+      if (kind == replacement_kind::recover_running) copy.run({1}, false);
+      CHECK_MESSAGE(copy.refuses(why), why);
+      copy.request.choice = recovery_choice::data;
+      CHECK_FALSE(copy.plan().from_repository);
+    }
+  };
+  holds_for_both([](replacement_input& one) { one.directory.fenced_by = 2; }, "is fenced");
+  holds_for_both([](replacement_input& one) { one.repository.remembered = true; }, "--repository=");
+  holds_for_both([](replacement_input& one) { one.repository = {.named = true, .problem = "gone"}; }, "cannot be read");
+  holds_for_both([](replacement_input& one) { one.repository = {.named = true, .once_held = make_zxid(1, 6)}; },
+                 "once reached");
+  holds_for_both([](replacement_input& one) { one.repository = {.named = true, .end = {.mark = "other", .last = 1}}; },
+                 "another timeline");
+}
+
+TEST_CASE_FIXTURE(planned_ensemble, "a recovery awaits a running lease only while a voter is unreachable") {
+  now.repository = {.named = true, .lease = {0, 1}};
+  request.choice = recovery_choice::data;
+  run({1}, false);
+  CHECK(plan().awaits_lease);
+  SUBCASE("the lease has expired") { now.now_ms = 1; }
+  SUBCASE("the operator overrides it") { request.ignore_lease = true; }
+  SUBCASE("all voters answer") { run({2, 3}, false); }
+  CHECK_FALSE(plan().awaits_lease);
+}
+
+TEST_CASE_FIXTURE(planned_ensemble, "a restore never makes a minority into a quorum") {
+  request.kind = replacement_kind::restore;
+  SUBCASE("a stopped node leaves the members to the files") { CHECK(plan().members.members.empty()); }
+  SUBCASE("but not to a file that lists only that node") {
+    now.here.listed.members.resize(1);
+    CHECK(refuses("needs a majority"));
+  }
+  SUBCASE("a running node refuses") {
+    run({1}, false);
+    CHECK(refuses("needs a majority"));
+  }
+  SUBCASE("a node that has missed a change of the members refuses") {
+    run({1, 2}, false);
+    auto& newer = now.nodes.states.back();
+    ++newer.data.last;
+    newer.members.members.insert(newer.members.members.end(), {{.id = 4}, {.id = 5}});
+    CHECK(refuses("needs a majority"));
+  }
+  SUBCASE("a majority leaves the missing voter out until it is back") {
+    run({2}, false);
+    CHECK(plan().members.voters() == 2);
+    CHECK(plan().wanted_voters == 3);
+  }
+}
+
+TEST_CASE_FIXTURE(planned_ensemble, "only a node of the serving quorum may restore it") {
+  request.kind = replacement_kind::restore;
+  SUBCASE("a member") {
+    run({1, 2, 3}, true);
+    CHECK(plan().replaces_serving);
+  }
+  SUBCASE("a stopped node") {
+    run({2, 3}, true);
+    CHECK(refuses("is not connected"));
+  }
+  SUBCASE("a drill with the file of a member") {
+    run({1, 2, 3}, true);
+    now.directory.data.mark = "drill:1";
+    CHECK(refuses("runs, but not on"));
+  }
+  SUBCASE("a drill leaves production alone even if that does not serve") {
+    run({2}, false);
+    now.directory.data.mark = "drill:1";
+    CHECK(refuses("restore drill"));
+  }
+}
+
+TEST_CASE("a restore id is printed as it was parsed") {
+  const auto id = parse_restore_id("drill:1a2b3c4d-in-2-at-0x100000005-epoch-1001");
+  CHECK(id.drill);
+  CHECK(id.series == 2);
+  CHECK(id.zxid == make_zxid(1, 5));
+  CHECK(id.epoch == 1001);
+  for (const auto& text : {id.text(), std::string("made-in-a-hurry"), std::string("up-at-7"), std::string()})
+    CHECK(parse_restore_id(text).text() == text);
+  CHECK_FALSE(parse_restore_id("up-at-7").zxid);
+  CHECK_THROWS_AS(parse_restore_id("1a2b3c4d-epoch-"), invalid_request);
+}
+
+}  // namespace
+
+}  // namespace troupe::backup
