@@ -12,7 +12,7 @@ namespace troupe::sim {
 void ensemble::recover(const std::vector<node_id>& survivors, const std::vector<node_id>& into,
                        const std::vector<zab::member>& members) {
   command_machine host(world_, world_.set.seed + observers_.size());
-  backup::recovery_request request;
+  backup::recovery_request request{.data = {}, .choice = backup::recovery_choice::data};
   std::vector<remains> left;
   left.reserve(survivors.size());
   for (const auto id : survivors) {

@@ -24,6 +24,7 @@
 #include "simulator/history/transaction_reader.hpp"
 #include "simulator/history/wgl.hpp"
 #include "simulator/operator/ensemble_operator.hpp"
+#include "simulator/recovery/careless_operator.hpp"
 #include "simulator/recovery/online_recovery_check.hpp"
 #include "simulator/recovery/recovery_operator.hpp"
 
@@ -174,6 +175,8 @@ class run_of_one_seed {
       if (backups_) backups_->stop();
       return clones.run();
     }
+    if (backups_ && bad_disk.suits_seed() && clones.suits_seed() && world_.chance_of("careless check").one_in(3))
+      return careless_operator(world_, nodes_, take_step, *backups_).run();
     if (has_faults && bad_disk.suits_seed() && clones.suits_seed() && world_.chance_of("online check").one_in(4))
       return online_recovery_check(world_, nodes_, take_step, backups_.get()).run();
     const bool has_bad_disk = bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2);

@@ -106,6 +106,12 @@ constexpr std::array list{
                "A majority in which every voter reaches every other commits writes, whatever else is cut."},
     check_info{"safe_to_stop", "Writes go on after the stop of a node that any node's status calls safe to stop."},
     check_info{"remedies_work", "The first remedy of a finding ends that finding, and loses no data."},
+    check_info{
+        "orders_from_members",
+        "A node that serves gives up its data only for a command at the data directory of a node of its quorum."},
+    check_info{"one_history_serves",
+               "No careless command gives two histories a leader, or recovers beside a quorum that renews its lease."},
+    check_info{"advice_never_harms", "While a quorum serves, no first remedy gives up the data of that quorum."},
     check_info{"protocol", "Every call is answered once, in order, with the body that belongs to it."},
     check_info{"calm",
                "While nothing fails and no role changes, a client that re-attached elsewhere keeps its connection "

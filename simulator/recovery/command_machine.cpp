@@ -58,10 +58,19 @@ command_machine::path command_machine::directory_for(node_id id) {
   return directory;
 }
 
-disk& command_machine::stage(node_id id) {
-  is_staged_ = true;
+void command_machine::attach(const path& data, disk& device) {
+  mount(data, device);
+  mounted_.at(data).is_attached = true;
+}
+
+const command_machine::mounted* command_machine::attached_at(const path& name) const {
+  const auto root = name.empty() ? mounted_.end() : mounted_.find(*name.begin());
+  return root != mounted_.end() && root->second.is_attached ? &root->second : nullptr;
+}
+
+void command_machine::add_created(node_id id, const std::shared_ptr<const disk::image>& files) {
   created_[id] = new_disk();
-  return *created_[id];
+  created_[id]->roll_back(files);
 }
 
 void command_machine::record_repository(const path& data, std::uint64_t id, std::uint32_t location) {
@@ -72,6 +81,7 @@ void command_machine::record_repository(const path& data, std::uint64_t id, std:
 }
 
 persistence::medium& command_machine::medium_of(const path& data) {
+  if (const auto* root = attached_at(data)) return *root->reader;
   if (!mounted_.contains(data)) {
     const auto parent = mounted_.find(data.parent_path());
     mount_copy(data, parent != mounted_.end() ? parent->second.device->set_aside() : nullptr);
@@ -93,8 +103,16 @@ std::unique_ptr<persistence::survivors> command_machine::open_survivors(const st
 }
 
 command_machine::path command_machine::create(const backup::new_directory& to, const backup::checkpoint_writer& fill) {
+  if (const auto* root = attached_at(to.path)) {
+    const persistence::founding how{shrunk({.directory = to.path}), to.epoch, to.among_others, to.accepted_epoch,
+                                    to.replace};
+    if (!to.path.has_parent_path()) return persistence::found_marked_directory(how, fill, root->device->medium());
+    // A simulated disk has only one lock, which the command holds while it stages new data.
+    persistence::write_founded_files(how, fill, root->device->medium());
+    return {};
+  }
   const auto settings = small_storage(owners_.at(to.path));
-  auto device = is_staged_ ? std::move(created_.at(settings.self)) : new_disk();
+  auto device = new_disk();
   persistence::write_founded_files({settings, to.epoch, to.among_others, to.accepted_epoch}, fill, device->medium());
   persistence::write_identity(to.path, settings.ensemble, settings.self, device->medium());
   created_[settings.self] = std::move(device);

@@ -21,8 +21,9 @@ class command_machine final : public backup::environment {
   disk& mount_copy(const path&, const std::shared_ptr<const disk::image>&);
   /// A directory that a command may fill for this node.
   path directory_for(node_id);
-  /// The disk of that directory, for a command that adds files of its own.
-  disk& stage(node_id);
+  /// Commands read and write this disk, as the directory and everything below it.
+  void attach(const path&, disk&);
+  void add_created(node_id, const std::shared_ptr<const disk::image>&);
   /// The directories that commands have filled.
   const std::map<node_id, std::unique_ptr<disk>>& created() const { return created_; }
 
@@ -53,8 +54,11 @@ class command_machine final : public backup::environment {
   struct mounted {
     disk* device;
     std::unique_ptr<persistence::medium> reader;
+    bool is_attached = false;
   };
   std::unique_ptr<disk> new_disk();
+  /// Null unless the path is on an attached disk.
+  const mounted* attached_at(const path&) const;
 
   world& world_;
   random_stream chance_;
@@ -62,7 +66,6 @@ class command_machine final : public backup::environment {
   std::map<path, mounted> mounted_;
   std::map<path, node_id> owners_;
   std::map<node_id, std::unique_ptr<disk>> created_;
-  bool is_staged_ = false;
 };
 
 }  // namespace troupe::sim

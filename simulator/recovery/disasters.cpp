@@ -137,7 +137,9 @@ remains recovery_operator::strike(node& n, disk& copy) {
 void recovery_operator::recover() {
   const bool replaces = stops_ensemble();
   command_machine machine(world_, chance_());
-  backup::recovery_request request{.data = {}, .into = new_directories(machine)};
+  // This operator works on copies beside the ensemble, or has stopped every node.
+  backup::recovery_request request{
+      .data = {}, .into = new_directories(machine), .choice = backup::recovery_choice::data, .ignore_lease = true};
   auto survivors = nodes_.ids();
   chance_.shuffle(survivors);
   survivors.resize(1 + chance_.draw(survivors.size()));

@@ -3,76 +3,26 @@
 #include <algorithm>
 #include <list>
 
-#include "persistence/backup/operations/online_recovery.hpp"
 #include "simulator/recovery/oracle.hpp"
-#include "simulator/suspendable.hpp"
 
 namespace troupe::sim {
 
-/// One run of `troupe recover`. The world goes on between any two of its calls, and its destructor kills it.
-class online_recovery_check::command final : backup::node_channel {
- public:
-  explicit command(online_recovery_check& check)
-      : check_(check),
-        self_(check.any_survivor()),
-        machine_(check.world_, check.chance_()),
-        process_([this] { run(); }) {
-    if (check.uses_repository_) machine_.store = check.backups_->repository().inspect();
-    machine_.pass_time = [this](std::int64_t ms) { sleep(ms); };
-    due_ms_ = check.world_.now_ms() + check.chance_.one_of({0, 0, 300});
-  }
-
-  /// True when it has ended.
-  bool advance() { return check_.world_.now_ms() >= due_ms_ && process_.resume(); }
-  bool acts() const { return acts_; }
-  const std::string& error() const { return error_; }
-
- private:
-  void sleep(std::int64_t ms) {
-    due_ms_ = check_.world_.now_ms() + ms;
-    process_.suspend();
-  }
-
-  std::vector<answer> exchange(const std::vector<call>& calls) override {
-    std::vector<answer> answers;
-    answers.reserve(calls.size());
-    for (const auto& one : calls) {
-      if (check_.chance_.one_in(3)) sleep(0);
-      answers.push_back(check_.orders_.ask(one.order));
-    }
-    return answers;
-  }
-
-  void carry_out_here(backup::environment&, const orders::order& given) override { check_.orders_.pause_for(given); }
-
-  void run() try {
-    backup::online_recovery operation(machine_, *this,
-                                      {.self = self_, .data = {}, .members = check_.before_, .timeout_ms = 20'000});
-    operation.survey();
-    const auto plan = operation.plan();
-    for (const auto& survivor : check_.survivors_)
-      if (!plan.members.votes(survivor.first))
-        throw std::runtime_error("the operator declines a plan without a survivor");
-    sleep(check_.chance_.one_of({0, 0, 0, 1'500}));
-    acts_ = true;
-    operation.execute(plan);
-    const auto& committed = check_.nodes_.watch().committed();
-    if (epoch_of(committed.back().zxid) <= plan.first_epoch)
-      check_.world_.breach("loss_as_announced", "recover returns before the new ensemble has committed a write");
-    check_.world_.count("command: recover online");
-  } catch (const std::runtime_error& e) {
-    error_ = e.what();
-    machine_.warn(error_);
-  }
-
-  online_recovery_check& check_;
-  node_id self_;
-  command_machine machine_;
-  std::int64_t due_ms_ = 0;
-  bool acts_ = false;
-  std::string error_;
-  suspendable process_;
-};
+void online_recovery_check::recover(running_command& command) {
+  if (uses_repository_) command.machine.store = backups_->repository().inspect();
+  const bool lacks_repository = backups_ != nullptr && !uses_repository_;
+  const auto& plan =
+      command.plan({.choice = lacks_repository ? backup::recovery_choice::data : backup::recovery_choice::undecided});
+  for (const auto& survivor : survivors_)
+    if (!plan.members.votes(survivor.first))
+      throw std::runtime_error("the operator declines a plan without a survivor");
+  command.sleep(chance_.one_of({0, 0, 0, 1'500}));
+  command.execute();
+  if (epoch_of(nodes_.watch().committed().back().zxid) <= plan.first_epoch)
+    world_.breach("loss_as_announced", "recover returns before the new ensemble has committed a write");
+  world_.count("command: recover online");
+  if (plan.from_repository) world_.count("online recovery from the repository");
+  if (plan.awaits_lease) world_.count("online recovery awaits the lease");
+}
 
 node_id online_recovery_check::any_survivor() {
   return std::next(survivors_.begin(), static_cast<std::ptrdiff_t>(chance_.draw(survivors_.size())))->first;
@@ -139,15 +89,19 @@ void online_recovery_check::lose_quorum() {
 }
 
 std::string online_recovery_check::run_commands(int count, bool with_faults) {
-  std::list<command> running;
-  for (int made = 0; made < count; ++made) running.emplace_back(*this);
+  std::list<running_command> running;
+  for (int made = 0; made < count; ++made) {
+    const auto self = any_survivor();
+    running.emplace_back(world_, nodes_, orders_, self, chance_(), [this](running_command& own) { recover(own); });
+  }
+  orders_.cuts_power = with_faults;
   if (count > 1) world_.count("two operators recover at once");
   std::string error;
   for (int faults_left = with_faults ? chance_.between(0, 2) : 0; !running.empty();) {
     pass(10);
     orders_.advance();
     require_one_serving_ensemble();
-    if (faults_left > 0 && std::ranges::any_of(running, &command::acts) && chance_.one_in(30)) {
+    if (faults_left > 0 && std::ranges::any_of(running, &running_command::acts) && chance_.one_in(30)) {
       --faults_left;
       if (chance_.one_in(3)) {
         running.pop_front();
@@ -156,7 +110,7 @@ std::string online_recovery_check::run_commands(int count, bool with_faults) {
         strike_node();
       }
     }
-    running.remove_if([&](command& one) {
+    running.remove_if([&](running_command& one) {
       const bool has_ended = one.advance();
       if (has_ended) error = one.error();
       return has_ended;

@@ -3,7 +3,7 @@
 /// once, a command may be killed, and a node may crash or be lost meanwhile. Then spares take the places of the lost machines.
 
 #include "simulator/checks/last_phase.hpp"
-#include "simulator/recovery/ordered_nodes.hpp"
+#include "simulator/recovery/running_command.hpp"
 
 namespace troupe::sim {
 
@@ -16,8 +16,7 @@ class online_recovery_check : last_phase {
   void run();
 
  private:
-  class command;
-
+  void recover(running_command&);
   void lose_quorum();
   /// Returns the error of the last command that has ended, or an empty text.
   std::string run_commands(int count, bool with_faults);

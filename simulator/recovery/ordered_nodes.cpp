@@ -2,6 +2,7 @@
 
 #include "actors/node/order_desk.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
+#include "persistence/directory/set_aside.hpp"
 #include "simulator/recovery/oracle.hpp"
 
 namespace troupe::sim {
@@ -12,13 +13,12 @@ backup::node_channel::answer ordered_nodes::ask(const orders::order& given) {
   auto& own = machines_[n.id];
   if (!own.gate || own.boot != n.boot) {
     own.boot = n.boot;
-    own.past.done = backup::read_last_order(small_storage(n.id).directory, n.on_disk.medium());
-    if (auto& folder = own.past.done.expected.set_aside; folder.empty()) folder = own.last_set_aside;
+    own.past.done = backup::locate_last_order(small_storage(n.id).directory, n.on_disk.medium());
     own.gate.emplace(std::exchange(own.past, {}), world_.now_ms());
   }
   const auto observed = actors::observed_state(n.stats->status, n.port->rules().settings());
   const auto state = own.gate->on_order(orders::decode_order(encode(given)), observed, world_.now_ms());
-  if (own.gate->accepted()) own.stored = own.gate->accepted();
+  if (own.gate->accepted() && !std::exchange(own.stored, own.gate->accepted())) on_accepted(observed);
   return {orders::decode_state(encode(state))};
 }
 
@@ -28,7 +28,6 @@ void ordered_nodes::advance() {
     auto& own = machines_[id];
     if (!chance_.one_in(8)) continue;
     if (const auto given = std::exchange(own.stored, std::nullopt); given && n.up) {
-      nodes_.crash(id, false);
       carry_out(n, *given);
     } else if (!n.up) {
       nodes_.start(id);
@@ -36,40 +35,83 @@ void ordered_nodes::advance() {
   }
 }
 
-void ordered_nodes::carry_out(node& n, const orders::order& given) {
-  auto& own = machines_[n.id];
-  own.past = orders::past_orders();
-  own.past.attempted = given;
-  const bool from_repository = given.target.last != 0;
-  const std::filesystem::path old = "old";
-  const auto old_files = n.on_disk.live_snapshot();
-  command_machine host(world_, chance_());
-  if (from_repository) host.store = backups_->repository().inspect();
-  if (backups_ != nullptr) host.records[old] = backups_->recorded_by(n.id);
-  host.mount_copy(old, old_files);
-  for (const auto& [name, files] : own.set_aside) host.mount_copy(old / name, files);
-  const auto staged = host.directory_for(n.id);
-  auto& device = host.stage(n.id);
+std::filesystem::path ordered_nodes::attach(command_machine& host, node_id id) {
+  auto data = small_storage(id).directory;
+  host.attach(data, nodes_.at(id).on_disk);
+  if (backups_ != nullptr) host.records[data] = backups_->recorded_by(id);
+  return data;
+}
+
+backup::ordered_directory ordered_nodes::take(command_machine& host, node_id id, const new_data& made) {
+  auto& n = nodes_.at(id);
+  // The observers must have seen the loss of what the node has not synced, so the first power cut is that of the node.
+  const bool cuts = cuts_power && n.up && chance_.one_in(3);
+  nodes_.crash(id, cuts);
+  n.on_disk.heal();
+  return {small_storage(id).directory, {n.file.members}, [this, &host, &n, made, cuts](const auto& write) {
+            return replace(host, n, made, cuts, write);
+          }};
+}
+
+std::filesystem::path ordered_nodes::replace(command_machine& host, node& n, const new_data& made, bool cuts,
+                                             const backup::ordered_directory::writer& write) {
+  constexpr int most_renames = 30;
+  const auto data = small_storage(n.id).directory;
+  auto& files = n.on_disk.medium();
+  const auto earlier = persistence::last_set_aside(data, files);
+  const auto fill = [&](const std::filesystem::path& staged) {
+    write(staged, files, backup::no_progress);
+    host.records[data] = host.records[staged];
+    if (cuts && staged != data) n.on_disk.crash_at(chance_.between<std::uint64_t>(1, most_renames), crash::power);
+  };
+  std::filesystem::path set_aside;
   try {
-    backup::carry_out(host, given, {old, {n.file.members}, [&](const auto& write) { write(staged, device.medium()); }});
+    set_aside = persistence::replace_data(data, fill, files);
+    n.on_disk.heal();
+  } catch (const crashed&) {
+    world_.count("power cut in a replacement");
+    persistence::adopt_next_data(data, files);  // as the next start would
+    if (persistence::last_set_aside(data, files) != earlier) note_replacement(host, n.id, made);
+    throw std::runtime_error("the power has failed");
+  }
+  note_replacement(host, n.id, made);
+  return set_aside;
+}
+
+void ordered_nodes::note_replacement(command_machine& host, node_id id, const new_data& made) {
+  auto& n = nodes_.at(id);
+  const auto files = n.on_disk.snapshot();
+  if (backups_ != nullptr) backups_->set_record(id, host.records[small_storage(id).directory]);
+  if (made.kept == 0) {
+    nodes_.wipe(id);
+    return n.on_disk.restore(files);
+  }
+  host.add_created(id, files);
+  auto history = oracle(world_, nodes_).require_created(host, made.kept);
+  const ensemble::branch present{nodes_.lineage(), nodes_.membership()};
+  if (made.takes_over && backups_ != nullptr) backups_->before_new_ensemble();
+  nodes_.begin_lineage(std::move(history), host.created(), made.members.empty() ? n.file.members : made.members);
+  if (made.takes_over)
+    adopt_empty_nodes();
+  else
+    nodes_.continue_on(present, {});
+}
+
+void ordered_nodes::carry_out(node& n, const orders::order& given) {
+  auto& past = machines_[n.id].past;
+  past = orders::past_orders();
+  past.attempted = given;
+  command_machine host(world_, chance_());
+  attach(host, n.id);
+  const bool founds = given.what == orders::verb::found;
+  try {
+    backup::carry_out(host, given, take(host, n.id, {founds ? given.expected.last : 0, given.members.members}));
   } catch (const std::runtime_error& e) {
-    own.past.failure = e.what();
+    if (world_.broken()) throw *world_.broken();
+    past.failure = e.what();
     return host.warn(e.what());
   }
-  own.last_set_aside = "before-" + std::to_string(own.set_aside.size());
-  own.set_aside[own.last_set_aside] = old_files;
-  if (backups_ != nullptr) backups_->set_record(n.id, host.records[staged]);
-  if (given.what == orders::verb::follow) {
-    nodes_.wipe(n.id);
-    return n.on_disk.restore(device.snapshot());
-  }
-  if (from_repository) world_.count("online recovery from the repository");
-  if (!given.expected.set_aside.empty()) world_.count("online recovery from data that was set aside");
-  auto history =
-      oracle(world_, nodes_).require_created(host, from_repository ? given.target.last : given.expected.last);
-  if (backups_ != nullptr) backups_->before_new_ensemble();
-  nodes_.begin_lineage(std::move(history), host.created(), given.members.members);
-  adopt_empty_nodes();
+  if (founds && !given.expected.set_aside.empty()) world_.count("online recovery from data that was set aside");
 }
 
 /// They may join the new ensemble without an order, so its observer has to know their disks.
