@@ -1,11 +1,11 @@
 #pragma once
 /// Shows a handler the tree as a client with a chroot sees it.
 
-#include "cluster/extension/request_type.hpp"
+#include "cluster/extension/without_chroot.hpp"
 
 namespace troupe::extension {
 
-class chroot_context final : public request_context {
+class chroot_context final : public request_context, public has_chroot {
  public:
   /// An empty root changes no path.
   chroot_context(request_context& to, std::string_view root) : to_(to), root_(root) {}
@@ -38,6 +38,8 @@ class chroot_context final : public request_context {
   void set_acl(std::string_view path, const zk::acl_list& acl, std::int32_t version) override {
     to_.set_acl(full(path), acl, version);
   }
+
+  request_context& whole_tree() override { return to_; }
 
  private:
   /// Valid until the next access. A sequential "/" is a child of the root, not its sibling.

@@ -29,3 +29,4 @@
 #include "actors/extension/plugin.hpp"
 #include "cluster/extension/request_type.hpp"
 #include "cluster/extension/typed.hpp"
+#include "cluster/extension/without_chroot.hpp"

@@ -96,9 +96,10 @@ class engine final : outside {
   auto encoder_of(const Request& request) const {
     return [this, &request](jute::writer& out) {
       constexpr bool creates = std::is_same_v<Request, create> || std::is_same_v<Request, multi>;
-      if (!root_ && (!creates || settings().default_acl.empty())) return encode(out, request);
+      const bool adds_root = root_ && (!std::is_same_v<Request, call> || settings().chroot_in_calls);
+      if (!adds_root && (!creates || settings().default_acl.empty())) return encode(out, request);
       auto translated = request;
-      if (root_) root_.add_to(translated);
+      if (adds_root) root_.add_to(translated);
       if constexpr (creates) add_default_acl(translated);
       encode(out, translated);
     };

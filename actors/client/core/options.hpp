@@ -47,6 +47,8 @@ struct options {
   bool local_session = false;
   /// The ACL of each create that names none, including those of recipes, upsert and ensure_path. Empty: open to anyone.
   zk::acl_list default_acl{};
+  /// False: the handler of a `call` sees the whole tree despite the chroot, as in release 0.4.
+  bool chroot_in_calls = true;
 };
 
 struct checked_options {
