@@ -19,5 +19,7 @@
 ///
 /// Every call: actors/client/blocking.hpp. Every recipe: actors/client/recipes/blocking.hpp.
 
+#include "actors/client/caf_version.hpp"
+// The check above must come first.
 #include "actors/client/blocking.hpp"
 #include "actors/client/recipes/blocking.hpp"

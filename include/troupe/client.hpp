@@ -23,6 +23,8 @@
 ///
 /// Every request and what it promises: actors/client/messages.hpp. Options: actors/client/connections.hpp.
 
+#include "actors/client/caf_version.hpp"
+// The check above must come first.
 #include "actors/client/connections.hpp"
 #include "actors/client/messages.hpp"
 #include "actors/client/perform.hpp"

@@ -24,6 +24,8 @@
 ///
 /// What each promises is said in its header below. Without actors: <troupe/blocking.hpp>.
 
+#include "actors/client/caf_version.hpp"
+// The check above must come first.
 #include "actors/client/recipes/barrier.hpp"
 #include "actors/client/recipes/cache.hpp"
 #include "actors/client/recipes/counter.hpp"

@@ -23,4 +23,6 @@
 ///
 /// Every interface: actors/client/recipes/typed.hpp.
 
+#include "actors/client/caf_version.hpp"
+// The check above must come first.
 #include "actors/client/recipes/typed.hpp"
