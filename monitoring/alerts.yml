@@ -190,6 +190,12 @@ groups:
         annotations:
           summary: "The request type {{ $labels.type }} takes too long at {{ $labels.instance }}"
           action: "All writes wait while a request type runs. Fix the plug-in, or send it smaller requests."
+      - alert: TroupePluginCrashed
+        expr: troupe_plugin_crash_age_seconds >= 0 < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A plug-in has crashed and restarted {{ $labels.instance }} within the last hour"
+          action: "The server log names the request type or plug-in, and has a backtrace. Fix the plug-in. See docs/request-types.md."
       # The former names of TroupeBackupUnverified and TroupeCertificateExpiring. Remove these two rules unless a route or a
       # silence of your Alertmanager uses the names.
       - alert: TroupeBackupNotProven

@@ -54,6 +54,7 @@ struct node_stats : commit_stats,
   relaxed<std::int64_t> leading_since_ms;  ///< monotonic
   relaxed<std::uint64_t> looking_count;    ///< how often there was no leader
   latency_summary without_leader;          ///< how long, each time
+  latency_summary until_leading;           ///< those of the times after which this node was the leader
   relaxed<std::int64_t> trace_mask{306};   ///< only kept for those who ask for it: the log has levels
   // ---- I/O threads: of one turn of a loop
   recent_maximum longest_step_us, largest_step_work;
@@ -69,6 +70,7 @@ struct node_stats : commit_stats,
   // ---- request types: the list is filled by the wiring
   std::deque<request_type_stats> request_types;
   extension_board extensions;
+  relaxed<std::int64_t> plugin_crashed_ms{-1};  ///< monotonic; -1: never
   // ---- wiring: monotonic ms at start, wall clock ms at start
   relaxed<std::int64_t> started_ms, started_wall_ms;
   latency_summary database_loads;

@@ -1,14 +1,8 @@
 #pragma once
-/// Fatal signals and calls of exit() in the code of plug-ins.
-///
-/// A handler that crashes does so on every node that runs the call, so ending the process would let one client take the quorum.
-/// Instead, the handler's thread stops for good where it is. Nothing is unwound, and the type's object is never used again.
-/// If the node's memory is evidently corrupt, or if another thread crashes in a plug-in, the node restarts (quarantine.hpp).
+/// Fatal signals and calls of exit() in the code of plug-ins. The trap finds the request type or plug-in that is to blame,
+/// takes a backtrace, and restarts the node (quarantine.hpp).
 
-#include <atomic>
 #include <caf/fwd.hpp>
-#include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -23,26 +17,7 @@ void trap_threads_of(caf::actor_system_config&);
 /// Treats an attempt of a plug-in to end the process as its crash. Returns if the process may end.
 void intercept_exit(const char* cause);
 
-/// While it exists, a crash of the constructing thread stops only that thread. So does a call of exit().
-class crash_trap {
- public:
-  /// `cause` receives a description of the crash. It outlives the trap.
-  crash_trap(const std::string& request_type, std::atomic<const char*>& cause);
-  ~crash_trap();
-  crash_trap(const crash_trap&) = delete;
-  crash_trap& operator=(const crash_trap&) = delete;
-
-  /// Runs a handler, which must not throw, on a guarded stack.
-  void run(const std::function<void()>& handler) const;
-
-  /// While it exists, the thread changes the node's own state, which a crash would leave half changed.
-  struct in_node {
-    in_node();
-    ~in_node();
-  };
-
-  /// Of the constructing thread.
-  static std::size_t free_stack_bytes();
-};
+/// Runs a handler, which must not throw, on a guarded stack. A crash meanwhile is blamed on `request_type`.
+void run_trapped(const std::string& request_type, const std::function<void()>& handler);
 
 }  // namespace troupe::actors

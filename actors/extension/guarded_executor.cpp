@@ -32,14 +32,13 @@ constexpr std::chrono::seconds longest_starvation{1};
 constexpr std::chrono::seconds lasting_suspension{2};
 /// A shorter call cannot take much memory.
 constexpr std::chrono::milliseconds unwatched_time{10};
-constexpr std::size_t stack_bytes_for_access = 128 << 10;
 
 /// What the caller and the thread of one version of a type share.
 struct type_state {
   std::string label;  ///< NAME@VERSION
   extension_board* board = nullptr;
   std::atomic<bool> running{false};
-  std::atomic<const char*> crash{nullptr};
+  extension_board::clock::time_point suspended_until;  ///< after a crash
 
   void publish(status::extension_state state, std::chrono::seconds delay = {}) const {
     if (board != nullptr)
@@ -66,22 +65,10 @@ struct job : std::enable_shared_from_this<job> {
 struct gate {
   job& j;
 
-  /// A dangling argument must crash the handler before the access, where the node survives that.
-  static void inspect(std::string_view bytes) {
-    constexpr std::size_t page_bytes = 4096;
-    const volatile char* data = bytes.data();
-    [[maybe_unused]] char byte = 0;
-    for (std::size_t i = 0; i < bytes.size(); i += page_bytes) byte = data[i];
-    if (!bytes.empty()) byte = data[bytes.size() - 1];
-  }
-
   template <class F>
   decltype(auto) access(F&& f) {
-    if (crash_trap::free_stack_bytes() < stack_bytes_for_access)
-      throw request_failed(err::system_error, "the handler has nearly used up its stack");
     std::lock_guard hold(j.lock);
     if (j.context == nullptr) throw request_failed(err::request_timeout, "this request has exceeded its time limit");
-    const crash_trap::in_node scope;
     return f();
   }
 };
@@ -96,8 +83,8 @@ void handle(job& j) {
   }
   outcome result;
   if (context) {
-    const crash_trap trap(j.state->label, j.state->crash);
-    trap.run([&] { result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context); });
+    run_trapped(j.state->label,
+                [&] { result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context); });
   }
   std::lock_guard hold(j.lock);
   j.result = std::move(result);
@@ -112,15 +99,15 @@ void watch_memory(job& j) {
   if (!j.clock || std::exchange(j.is_watched, true)) return;
   watch_memory_of_handler(j.clock->thread(), j.state->label, [watched = j.shared_from_this()] {
     const std::lock_guard hold(watched->lock);
-    return !watched->done && watched->state->crash == nullptr;
+    return !watched->done;
   });
 }
 
-/// Until the handler has returned, crashed or used up its time.
+/// Until the handler has returned or used up its time.
 void wait_for_handler(job& j, std::unique_lock<std::mutex>& hold) {
   const std::chrono::milliseconds limit(j.type.about.bounds.time_ms);
   for (std::chrono::milliseconds waited{0}; waited < limit + longest_starvation; waited += sampling_interval) {
-    if (j.changed.wait_for(hold, sampling_interval, [&] { return j.done || j.state->crash != nullptr; })) return;
+    if (j.changed.wait_for(hold, sampling_interval, [&] { return j.done; })) return;
     if (!j.clock) continue;
     hold.unlock();  // Otherwise the handler would be found asleep at the gate.
     const auto used = j.clock->sample(sampling_interval);
@@ -130,10 +117,12 @@ void wait_for_handler(job& j, std::unique_lock<std::mutex>& hold) {
   }
 }
 
-outcome crashed(const type_state& state) {
-  state.publish(status::extension_state::crashed);
-  return {err::system_error, "request type " + state.label + " has crashed with " + state.crash.load() +
-                                 ", and is suspended on this node: fix the plug-in, and restart the node"};
+/// Empty if the type is not suspended after a crash.
+std::string suspension_text(const type_state& state) {
+  const auto left = std::chrono::ceil<std::chrono::seconds>(state.suspended_until - extension_board::clock::now());
+  if (left.count() <= 0) return {};
+  return fmt::format("request type {} has crashed this node, and is suspended here for {} more seconds", state.label,
+                     left.count());
 }
 
 class request_type_actor : public io::event_based_actor {
@@ -160,11 +149,11 @@ guarded_executor::guarded_executor(caf::actor_system& system, const extension::r
     w = std::make_shared<worker>();
     w->state->label = type.about.name + "@" + std::to_string(type.about.version);
     w->state->board = board;
-    w->state->publish(status::extension_state::working);
-    if (is_quarantined(w->state->label)) {
-      w->state->crash = "a fault that restarted the node";
-      spdlog::error(crashed(*w->state).text);
-    }
+    w->state->suspended_until = recent_crashes(w->state->label).suspended_until();
+    const status::extension_report suspended{status::extension_kind::request_type, w->state->label,
+                                             status::extension_state::crashed};
+    if (board != nullptr) board->set(suspended, {}, w->state->suspended_until);
+    if (const auto text = suspension_text(*w->state); !text.empty()) spdlog::error(text);
     w->handle = system.spawn<request_type_actor, caf::detached>();
   }
 }
@@ -182,7 +171,7 @@ std::size_t guarded_executor::stuck() const {
 
 outcome guarded_executor::run(const extension::registered& type, std::string_view request, request_context& context) {
   auto& w = *workers_.at(type.position);
-  if (w.state->crash != nullptr) return crashed(*w.state);
+  if (auto text = suspension_text(*w.state); !text.empty()) return {err::system_error, std::move(text)};
   if (w.state->running)
     return {err::system_error,
             "request type '" + type.about.name + "' is suspended: an earlier request is still running"};
@@ -197,11 +186,6 @@ outcome guarded_executor::run(const extension::registered& type, std::string_vie
   wait_for_handler(*j, hold);
   if (j->done) return std::move(j->result);
   j->context = nullptr;
-  if (w.state->crash != nullptr) {
-    auto failure = crashed(*w.state);
-    spdlog::error(failure.text);
-    return failure;
-  }
   w.state->publish(status::extension_state::stuck, lasting_suspension);
   watch_memory(*j);
   hold.unlock();

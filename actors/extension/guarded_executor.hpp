@@ -6,7 +6,7 @@
 /// on: whatever the handler does from then on, it can touch nothing of the caller's any more, and what it returns is
 /// dropped. Until it has returned, its type answers with an error at once (SYSTEMERROR), and then serves again.
 ///
-/// A handler that crashes never returns (crash_trap.hpp). One that corrupts or exhausts memory restarts the node (quarantine.hpp).
+/// A handler that crashes or exhausts memory restarts the node (crash_trap.hpp, quarantine.hpp).
 
 #include <caf/actor_system.hpp>
 #include <memory>

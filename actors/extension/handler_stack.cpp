@@ -1,7 +1,6 @@
 #include "actors/extension/handler_stack.hpp"
 
 #include <dlfcn.h>
-#include <pthread.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 
@@ -25,22 +24,9 @@ char* map_guarded_stack() {
   return nullptr;
 }
 
-void* bottom_of_own_stack() {
-  pthread_attr_t attributes;
-  if (::pthread_getattr_np(::pthread_self(), &attributes) != 0) return nullptr;
-  void* bottom = nullptr;
-  std::size_t size = 0;
-  ::pthread_attr_getstack(&attributes, &bottom, &size);
-  ::pthread_attr_destroy(&attributes);
-  return bottom;
-}
-
 }  // namespace
 
-handler_stack::handler_stack()
-    : mapping_(map_guarded_stack()),
-      bottom_(reinterpret_cast<std::uintptr_t>(mapping_ != nullptr ? mapping_ + stack_part_bytes
-                                                                   : bottom_of_own_stack())) {}
+handler_stack::handler_stack() : mapping_(map_guarded_stack()) {}
 
 handler_stack::~handler_stack() {
   if (mapping_ != nullptr) ::munmap(mapping_, 3 * stack_part_bytes);
@@ -57,14 +43,6 @@ void handler_stack::run(const std::function<void()>& work) {
   ::makecontext(
       &handler, [] { (*work_on_stack)(); }, 0);
   ::swapcontext(&caller, &handler);
-}
-
-std::size_t handler_stack::free_bytes() const {
-  return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0)) - bottom_;
-}
-
-bool handler_stack::contains(std::uintptr_t address) const {
-  return address - (bottom_ - stack_part_bytes) < 3 * stack_part_bytes;
 }
 
 }  // namespace troupe::actors

@@ -1,5 +1,6 @@
 #include "actors/extension/quarantine.hpp"
 
+#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/syscall.h>
@@ -8,8 +9,11 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <cstdlib>
+#include <cstring>
 #include <fstream>
 #include <memory_resource>
+#include <span>
 #include <sstream>
 #include <string_view>
 #include <thread>
@@ -21,9 +25,18 @@ namespace troupe::actors {
 
 namespace {
 
-/// Its value has one name in each line.
-constexpr std::string_view quarantine_variable = "_TROUPE_QUARANTINE=";
-constexpr std::size_t max_variable_bytes = 16 << 10;
+using std::chrono::steady_clock;
+
+/// Each line of its value has the time of a crash, a space, and a name.
+constexpr std::string_view history_variable = "_TROUPE_CRASHES=";
+constexpr const char* report_variable = "_TROUPE_CRASH_REPORT";
+constexpr std::chrono::seconds first_suspension{10};
+constexpr std::chrono::hours longest_memory{1};
+
+struct recorded_crash {
+  steady_clock::time_point time;
+  std::string_view name;
+};
 
 /// It is prepared in advance and outside the heap, which the fault may have corrupted.
 struct restart_command {
@@ -33,17 +46,41 @@ struct restart_command {
     return to;
   }
 
+  void add_to_history(const recorded_crash& one) {
+    append(history, "{} {}\n", one.time.time_since_epoch().count(), one.name);
+  }
+
+  /// Cuts off what does not fit before the last null byte.
+  template <class... Values>
+  static void append(std::span<char> to, fmt::format_string<const Values&...> format, const Values&... values) {
+    const auto free = to.subspan(std::strlen(to.data()) + 1);
+    fmt::format_to_n(free.data() - 1, free.size(), format, values...);
+  }
+
   std::array<char, 32 << 10> buffer{};
   std::pmr::monotonic_buffer_resource storage{buffer.data(), buffer.size()};
   const char* program = nullptr;
   std::pmr::vector<char*> arguments{&storage};
   std::pmr::vector<char*> environment{&storage};
-  std::array<char, max_variable_bytes> variable{};
-  std::string_view quarantined;
+  std::pmr::vector<recorded_crash> crashes{&storage};
+  std::array<char, 64 << 10> history{};
+  std::array<char, 2 * max_backtrace_bytes> report{};
   std::uint64_t memory_bytes = 0;
 };
 restart_command* prepared_restart = nullptr;
 std::atomic<bool> is_stopping{false};
+std::atomic<bool> is_restarting{false};
+
+void read_history(const char* lines, restart_command& command) {
+  std::istringstream text(lines);
+  steady_clock::rep ticks = 0;
+  for (std::string name; std::getline(text >> ticks >> std::ws, name);) {
+    const steady_clock::time_point time(steady_clock::duration{ticks});
+    if (steady_clock::now() - time > longest_memory) continue;
+    command.crashes.push_back({time, command.copy(name)});
+    command.add_to_history(command.crashes.back());
+  }
+}
 
 /// A reader of stderr that hangs must not hold up the node.
 void write_last_words(std::initializer_list<std::string_view> pieces) {
@@ -53,23 +90,19 @@ void write_last_words(std::initializer_list<std::string_view> pieces) {
   }
 }
 
-void restart_without(std::string_view name) {
+[[noreturn]] void restart(std::string_view report) {
   auto& command = *prepared_restart;
-  auto* end = command.variable.data();
-  if (quarantine_variable.size() + command.quarantined.size() + name.size() + 2 > max_variable_bytes) return;
-  for (const auto piece : {quarantine_variable, command.quarantined, name}) end += piece.copy(end, piece.size());
-  *end = '\n';
-  write_last_words({"troupe: restarting with ", name, " suspended\n"});
-  // The new program inherits the mask, in which the signal that is being handled is blocked.
+  restart_command::append(command.report, "{}={}", report_variable, report);
+  // The new program inherits the mask, and handles these signals once it runs.
   sigset_t blocked;
   sigemptyset(&blocked);
-  for (const int held : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&blocked, held);
+  for (const int held : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) sigaddset(&blocked, held);
   ::pthread_sigmask(SIG_SETMASK, &blocked, nullptr);
   // Other threads still use the descriptors, so only a kernel before 5.11 closes them early.
   if (::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0) ::closefrom(STDERR_FILENO + 1);
   ::execve(command.program, command.arguments.data(), command.environment.data());
-  write_last_words({"troupe: cannot execute ", command.program, "; start the node again\n"});
-  ::syscall(SYS_exit_group, 1);  // _Exit() would count as another crash of the plug-in.
+  write_last_words({"troupe: ", report, "troupe: cannot execute ", command.program, "; start the node again\n"});
+  for (;;) ::syscall(SYS_exit_group, 1);  // _Exit() would count as another crash of the plug-in.
 }
 
 std::string page_faults_of(pid_t thread) {
@@ -104,13 +137,15 @@ void enable_quarantine(const std::string& program, const std::vector<std::string
   command.program = command.copy(program);
   for (const auto& word : words) command.arguments.push_back(command.copy(word));
   command.arguments.push_back(nullptr);
+  restart_command::append(command.history, "{}", history_variable);
   for (char** entry = environ; *entry != nullptr; ++entry) {
-    if (std::string_view(*entry).starts_with(quarantine_variable))
-      command.quarantined = *entry + quarantine_variable.size();
+    if (std::string_view(*entry).starts_with(history_variable))
+      read_history(*entry + history_variable.size(), command);
     else
       command.environment.push_back(*entry);
   }
-  command.environment.push_back(command.variable.data());
+  command.environment.push_back(command.history.data());
+  command.environment.push_back(command.report.data());
   command.environment.push_back(nullptr);
   command.memory_bytes = memory_bytes;
   prepared_restart = &command;
@@ -118,25 +153,47 @@ void enable_quarantine(const std::string& program, const std::vector<std::string
 
 void disable_quarantine() { is_stopping = true; }
 
-bool is_quarantined(std::string_view name) {
-  auto lines = prepared_restart != nullptr ? prepared_restart->quarantined : std::string_view();
-  for (auto end = lines.find('\n'); end != std::string_view::npos; end = lines.find('\n')) {
-    if (lines.substr(0, end) == name) return true;
-    lines.remove_prefix(end + 1);
-  }
-  return false;
+std::string take_crash_report() {
+  const char* value = std::getenv(report_variable);
+  std::string report = value != nullptr ? value : "";
+  ::unsetenv(report_variable);
+  return report;
 }
 
-void report_and_quarantine(const char* cause, const char* kind, std::string_view name) {
-  write_last_words({"troupe: ", cause, ": the node has crashed in the ", kind, name,
-                    ". Fix the plug-in, or remove it from `plugins`\n"});
-  if (prepared_restart != nullptr && !is_stopping && !is_quarantined(name)) restart_without(name);
+steady_clock::time_point crash_history::suspended_until() const {
+  if (count == 0) return {};
+  steady_clock::duration length = first_suspension;
+  for (int earlier = 1; earlier < count; ++earlier)
+    length = std::min<steady_clock::duration>(4 * length, longest_memory);
+  return last + length;
+}
+
+crash_history recent_crashes(std::string_view name) {
+  crash_history found;
+  if (prepared_restart == nullptr) return found;
+  for (const auto& one : prepared_restart->crashes)
+    if (name.empty() || one.name == name) found = {found.count + 1, one.time};
+  return found;
+}
+
+void report_and_quarantine(const char* cause, const char* kind, std::string_view name, std::string_view backtrace) {
+  std::array<char, max_backtrace_bytes + 1024> report{};
+  restart_command::append(report,
+                          "{}: the node has crashed in the {} {}. Fix the plug-in, or remove it from `plugins`\n{}",
+                          cause, kind, name, backtrace);
+  const auto now = steady_clock::now();
+  if (prepared_restart != nullptr && !is_stopping && now >= recent_crashes(name).suspended_until()) {
+    while (is_restarting.exchange(true)) ::pause();  // Another thread has crashed first, and its restart ends this one.
+    prepared_restart->add_to_history({now, name});
+    restart(report.data());
+  }
+  write_last_words({"troupe: ", report.data()});
 }
 
 void watch_memory_of_handler(pid_t thread, const std::string& request_type, std::function<bool()> is_running) {
   if (prepared_restart == nullptr) return;
   std::thread([thread, request_type, is_running = std::move(is_running)] {
-    if (exhausts_memory(thread, is_running)) report_and_quarantine("out of memory", "request type ", request_type);
+    if (exhausts_memory(thread, is_running)) report_and_quarantine("out of memory", "request type", request_type, "");
   }).detach();
 }
 

@@ -1,9 +1,12 @@
 #pragma once
-/// The answer to a fault of a plug-in that the process cannot survive: the node restarts in place, without the faulty part.
-/// So a client that repeats a fatal call restarts each node at most once. The next ordinary start ends the quarantine.
+/// The one answer to a crash of a plug-in: the node restarts in place, with the faulty part suspended.
+///
+/// A request type is suspended for 10 seconds, and four times as long for each earlier crash in the last hour. So valid calls work
+/// again after one bad call, and a client that repeats it causes ever fewer restarts. An ordinary start forgets all crashes.
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -12,17 +15,31 @@
 
 namespace troupe::actors {
 
+constexpr std::size_t max_backtrace_bytes = 8 << 10;
+
 /// Only a node that owns its process calls this, once. `program` and `words` start that node again.
 void enable_quarantine(const std::string& program, const std::vector<std::string>& words, std::uint64_t memory_bytes);
 
 /// A node that is stopping must not come back because a plug-in crashes on the way.
 void disable_quarantine();
 
-/// `name` is a request type as NAME@VERSION, or the file of a plug-in, which stands for its actors.
-bool is_quarantined(std::string_view name);
+/// The lines that describe the crash for which this process was started, if any. Call it before there are other threads.
+std::string take_crash_report();
 
-/// Logs the fault and restarts the node. Returns if that is impossible or has not helped before. A signal handler may call it.
-void report_and_quarantine(const char* cause, const char* kind, std::string_view name);
+/// The time points are those of steady_clock, which keeps running through a restart in place.
+struct crash_history {
+  int count = 0;
+  std::chrono::steady_clock::time_point last{};
+
+  std::chrono::steady_clock::time_point suspended_until() const;
+};
+
+/// `name` is a request type as NAME@VERSION, or the file of a plug-in, which stands for its actors. Empty: all of them.
+crash_history recent_crashes(std::string_view name);
+
+/// Restarts the node without blocking, because its other threads still serve. The new process logs the crash.
+/// If a restart is impossible or `name` is suspended already, it logs the crash itself and returns. A signal handler may call it.
+void report_and_quarantine(const char* cause, const char* kind, std::string_view name, std::string_view backtrace);
 
 /// Watches a handler that takes long, and quarantines its type once it has taken half of the free memory.
 void watch_memory_of_handler(pid_t thread, const std::string& request_type, std::function<bool()> is_running);

@@ -2,7 +2,6 @@
 
 #include <signal.h>
 #include <spdlog/spdlog.h>
-#include <systemd/sd-daemon.h>
 
 #include <condition_variable>
 #include <random>
@@ -119,8 +118,6 @@ void store_order(const std::filesystem::path& data, const orders::order& given) 
 }
 
 std::optional<orders::past_orders> settle_orders(const node_config& file) {
-  // The process id is the same as before the restart, so systemd still expects signs of life.
-  const auto watchdog = repeat_in_background([] { ::sd_notify(0, "WATCHDOG=1"); });
   if (!wait_while_paused(file.data_dir)) return std::nullopt;
   orders::past_orders past;
   attempt_stored_order(file, past);

@@ -10,6 +10,9 @@
 
 namespace troupe::actors {
 
+/// After a restart in place, systemd's watchdog is running already. This pings it until a service_manager is constructed.
+void ping_watchdog_during_start();
+
 /// Construct it on the loop's thread. Loop and numbers outlive it.
 class service_manager final : public io::turn_hook {
  public:

@@ -1,8 +1,10 @@
 """Faults of plug-ins neither take the quorum nor stay unreported. Argument: the plug-in of plugins/crashing.cpp."""
 
+import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import sys
@@ -18,8 +20,15 @@ from status_reads import wait_for_finding, wait_for_status
 PLUGIN = sys.argv.pop(1)
 
 
-def call(client, name):
-    return client.create_async("/zookeeper/call/" + name, b"{}")
+def call(client, name, request=b"{}"):
+    return client.create_async("/zookeeper/call/" + name, request)
+
+
+def works(client, name, request):
+    try:
+        return call(client, name, request).get()
+    except (ConnectionLoss, SystemZookeeperError):
+        return False
 
 
 class PluginFaults(unittest.TestCase):
@@ -43,49 +52,65 @@ class PluginFaults(unittest.TestCase):
         self.ensemble.restart(node)
         self.ensemble.wait_for_all()
 
-    def test_a_crashing_call_that_is_repeated_at_every_node_costs_no_node(self):
-        leader = self.start(3, **{"request-types": '[{name = "walks", reads = 1000000}]'})
-        crashes = ["divides", "reads", "writes", "dangles", "recurses", "exits", "exits-at-once", "exits-quickly", "aborts"]
+    def crash_until_suspended(self, client, name):
+        """A suspension may be over before a slow machine shows it, but each crash makes the next one longer."""
+        def is_refused():
+            with contextlib.suppress(ConnectionLoss, OperationTimeoutError):
+                self.assertRaises(SystemZookeeperError, call(client, name).get)
+                return name + "@1 (its handler has crashed)" in harness.run("status", self.place)[1]
+        harness.wait_until(is_refused, name + " is suspended", 3 * harness.PATIENCE_S)
+
+    def test_after_each_kind_of_crash_a_new_process_serves_and_logs_the_place(self):
+        self.start(1, **{"request-types": '[{name = "walks", reads = 1000000}]'})
+        self.assertEqual(self.ensemble.metrics(1).wait_until(bool, "the node serves")["plugin_crash_age_seconds"], -1)
+        crashes = ["divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "exits-at-once", "exits-quickly", "aborts", "overruns"]
         if "TSAN_OPTIONS" not in os.environ:  # Under a sanitizer, a handler has no stack of its own.
             crashes.append("smashes")
+        for name in crashes:
+            log = self.ensemble.server_log(1).from_now()
+            self.assertRaises(ConnectionLoss, call(self.client(1), name).get)
+            log.wait_for(f"the node has crashed in the request type {name}@1")
+            log.wait_for(f"  at {self.plugin} 0x")
+            self.ensemble.wait_for_all()
+            client = self.client(1)
+            self.assertIsNone(client.exists("/half-done"))
+            call(client, "computes").get()
+        self.assertGreaterEqual(self.ensemble.metrics(1).wait_until(bool, "the node serves")["plugin_crash_age_seconds"], 0)
+
+    def test_one_bad_call_restarts_one_node_and_valid_calls_work_again_at_all(self):
+        leader = self.start(3)
+        self.assertRaises(ConnectionLoss, call(self.client(self.ensemble.followers()[0]), "divides").get)
+        self.assertRaises(ConnectionLoss, call(self.client(leader), "reads").get)  # read-only: it runs on the client's node
+        self.ensemble.wait_for_all()
         for node in self.ensemble.nodes:
             client = self.client(node)
-            for name in crashes + ["walks"]:
-                self.assertRaises(SystemZookeeperError, call(client, name).get)
-            call(client, "computes").get()
-            self.assertIsNone(client.exists("/half-done"))
-        self.assertEqual(self.ensemble.wait_for_all(), leader)
-        for name in crashes:
-            self.ensemble.server_log(leader).wait_for(f"request type {name}@1 has crashed with")
-        wait_for_finding(self.place, "request-type-suspended", "divides@1 (its handler has crashed)", leader)
-        self.assertNotEqual(harness.run("status", "--strict", self.place)[0], 0)
-        self.restart(leader, {})
-        wait_for_status(self.place, lambda now: "divides" not in json.dumps(now["findings"]), "the restart ends the suspension")
+            for name in "divides", "reads":
+                harness.wait_until(lambda: works(client, name, b"{valid}"), f"{name} works at node {node}", pause_s=0.2)
+        self.ensemble.server_log().assert_count("the node has crashed in the request type divides@1", 1)
 
-    def test_a_repeated_call_that_corrupts_memory_restarts_each_node_at_most_once(self):
-        restarted = []
-        leader = self.start(3)
-        while leader not in restarted:
-            client = self.client(leader if restarted else self.ensemble.followers()[0])
-            self.assertRaises(ConnectionLoss, call(client, "overruns").get)
-            self.ensemble.server_log(leader).wait_for("the node has crashed in the request type overruns@1")
-            wait_for_finding(self.place, "request-type-suspended", "overruns@1", leader)
-            restarted.append(leader)
-            leader = self.ensemble.wait_for_all()
-        client = self.client(leader)
-        self.assertRaises(SystemZookeeperError, call(client, "overruns").get)
-        self.assertIsNone(client.exists("/half-done"))
-        call(client, "computes").get()
+    def test_a_repeated_bad_call_leaves_the_quorum_serving(self):
+        self.start(3)
+        client = self.client(1)
+        self.crash_until_suspended(client, "divides")
+        self.ensemble.wait_for_all()
+        client.retry(client.ensure_path, "/afterwards")
+
+    def test_a_second_crash_makes_the_suspension_longer_and_an_ordinary_start_ends_it(self):
+        self.start(1)
+        client = self.client(1)
+        for _ in range(2):
+            harness.wait_until(lambda: works(client, "divides", b"{valid}"), "the type works", pause_s=0.2)
+            self.assertRaises(ConnectionLoss, call(client, "divides").get)
+        self.ensemble.server_log(1).wait_for(re.compile(r"divides@1 has crashed this node, and is suspended here for (1[1-9]|[234]\d) more"))
+        wait_for_finding(self.place, "request-type-suspended", "divides@1 (its handler has crashed)", 1)
+        self.restart(1, {})
+        call(self.client(1), "divides", b"{valid}").get()
 
     @unittest.skipIf("TSAN_OPTIONS" in os.environ, "a node does not measure its memory under a sanitizer")
-    def test_a_handler_that_exhausts_memory_is_suspended_until_the_next_start(self):
+    def test_a_handler_that_exhausts_memory_is_suspended(self):
         self.start(1, memory='"256MiB"', **{"request-types": '[{name = "hoards", time = 1s}]'})
-        self.assertRaises((OperationTimeoutError, ConnectionLoss), call(self.client(1), "hoards").get)
+        self.crash_until_suspended(self.client(1), "hoards")
         self.ensemble.server_log(1).wait_for("out of memory: the node has crashed in the request type hoards@1")
-        wait_for_finding(self.place, "request-type-suspended", "hoards@1 (its handler has crashed)", 1)
-        self.assertRaises(SystemZookeeperError, call(self.client(1), "hoards").get)
-        self.restart(1, {})
-        wait_for_status(self.place, lambda now: "hoards" not in json.dumps(now["findings"]), "the restart ends the suspension")
 
     def test_pauses_of_the_process_do_not_count_against_a_handler(self):
         self.start(1)

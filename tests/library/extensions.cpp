@@ -65,6 +65,21 @@ TEST_CASE("a call stays below the chroot of its client") {
   CHECK_FALSE(root.exists("/staging/app").get().stat.has_value());
 }
 
+TEST_CASE("a handler can leave the chroot of its caller, and a client can keep its chroot out of calls") {
+  const testing::ensemble nodes({.plugins = {plugin_in("VERSIONS_PLUGIN")}});
+  async::client root(nodes.connect_string());
+  root.upsert("/name", "root").get();
+  root.upsert("/shop/name", "shop").get();
+  async::client shop(nodes.connect_string() + "/shop");
+  async::client as_before({.nodes = {nodes.connect_string() + "/shop"}, .chroot_in_calls = false});
+  const client::call where{"test.where", "?"};
+  for (auto* zk : {&shop, &as_before}) zk->sync().get();
+  CHECK(root.call(where).get().bytes == "root in root");
+  CHECK(shop.call(where).get().bytes == "shop in root");
+  CHECK(as_before.call(where).get().bytes == "root in root");
+  CHECK(as_before.get_data("/name").get().bytes == "shop");
+}
+
 TEST_CASE("a leader-only actor answers through a follower, and a graceful stop closes its session") {
   testing::ensemble nodes(
       {3,
@@ -100,8 +115,8 @@ TEST_CASE("a node that crashes in a custom actor names the plug-in, and serves a
        {R"(actors=[{name="it", type="test.reporter", client-identity="digest:ann", client-password-file="node.conf"}])"}});
   async::client zk(nodes.connect_string());
   CHECK_THROWS(zk.ask("it", fault).get());
-  REQUIRE(nodes.server_log(1).find("the node has crashed in the plug-in ") != std::string::npos);
   zk.sync().get();
+  REQUIRE(nodes.server_log(1).find("the node has crashed in the plug-in ") != std::string::npos);
   CHECK_THROWS_WITH(zk.ask("it", fault).get(), Contains("has ended"));
   zk.create("/afterwards", "").get();
 }

@@ -200,7 +200,8 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
             manager.settimeout(60)
             node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {harness.free_ports(1)}\n',
                               env=dict(os.environ, NOTIFY_SOCKET=str(self.dir / "notify"), WATCHDOG_USEC="200000"))
-            first = manager.recv(4096).decode().splitlines()
+            while (first := manager.recv(4096).decode().splitlines()) == ["WATCHDOG=1"]:
+                pass
             self.assertEqual(first[:2], ["READY=1", "WATCHDOG=1"])
             while "STATUS=leading" not in manager.recv(4096).decode():
                 pass
@@ -208,6 +209,17 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
             while manager.recv(4096) != b"STOPPING=1":
                 pass
             self.assertEqual(node.wait(60), 0)
+
+    def test_a_node_pings_the_watchdog_while_it_waits_for_its_name(self):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.bind(str(self.dir / "notify"))
+            manager.settimeout(60)
+            node = self.start(f'[troupe]\ndata-dir = "data"\nballast = false\nclient-port = {harness.free_ports(1)}\nclient-address = "me.late"\n',
+                              env=dict(os.environ, NOTIFY_SOCKET=str(self.dir / "notify"), WATCHDOG_USEC="200000", LD_PRELOAD=NAME_SERVER,
+                                       LATE_NAMES=str(self.dir / "never")))
+            self.wait_for_line(node, "waiting until the name resolves")
+            for _ in range(20):  # More than the socket can hold.
+                self.assertEqual(manager.recv(4096), b"WATCHDOG=1")
 
 
 @unittest.skipUnless("PORT" in os.environ, "run by test_all_addresses_are_those_of_ipv6_too")

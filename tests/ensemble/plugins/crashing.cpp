@@ -1,4 +1,4 @@
-/// A plug-in whose handlers crash, each in another way, and two that work.
+/// A plug-in whose handlers crash, each in another way, and two that work. All of them work for the request {valid}.
 
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -15,6 +15,7 @@ namespace {
 using namespace troupe::extension;
 
 volatile int zero = 0;
+volatile bool is_memory_corrupt = false;
 char* volatile nowhere = reinterpret_cast<char*>(16);
 
 __attribute__((noinline)) std::size_t recurse(request_context* tree) {
@@ -62,8 +63,11 @@ class crashing final : public request_type {
   crashing(const std::string& name, std::int64_t time_ms) : about_{name, 1, name == "reads", {.time_ms = time_ms}} {}
   const description& about() const override { return about_; }
 
-  __attribute__((no_sanitize("undefined"))) std::string handle(std::string_view, request_context& tree) override {
+  __attribute__((no_sanitize("undefined"))) std::string handle(std::string_view request,
+                                                               request_context& tree) override {
     const auto& how = about_.name;
+    if (is_memory_corrupt) throw request_failed(troupe::zk::err::data_inconsistency, "a crashed process serves on");
+    if (request == "{valid}") return "{}";
     if (how == "computes") {
       compute();
       return "{}";
@@ -74,6 +78,7 @@ class crashing final : public request_type {
       ::waitpid(child, nullptr, 0);
       return "{}";
     }
+    is_memory_corrupt = how != "hangs" && how != "hoards";
     if (how == "reads") return {*nowhere};
     tree.create("/half-done", "");
     if (how == "divides") zero = 100 / zero;

@@ -20,6 +20,7 @@
 #include <fstream>
 #include <iostream>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -31,6 +32,7 @@
 #include "actors/extension/quarantine.hpp"
 #include "actors/http/server.hpp"
 #include "actors/kerberos/environment.hpp"
+#include "actors/node/service_manager.hpp"
 #include "base/bundle.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/small_files.hpp"
@@ -67,11 +69,12 @@ void hold_signals() {
          SIG_IGN);  // a write past `ulimit -f` fails, and the node says which one, instead of ending without a word
 }
 
-/// A request to reload that arrives during the start waits until the node runs.
-void hold_reload_signal() {
+/// A signal that does not stop the node and arrives during the start waits until the node runs.
+void hold_harmless_signals() {
   sigset_t held;
   sigemptyset(&held);
   sigaddset(&held, SIGHUP);
+  sigaddset(&held, SIGQUIT);
   pthread_sigmask(SIG_BLOCK, &held, nullptr);
 }
 
@@ -194,6 +197,11 @@ void prepare_for_plugin_faults(const node_config& config, node_actor_config& caf
   actors::enable_quarantine(program, words, config.memory_bytes);
 }
 
+void log_crash_of_predecessor(const node_config& config) {
+  std::istringstream report(actors::take_crash_report());
+  for (std::string line; std::getline(report, line);) log_directly(config, spdlog::level::err, line);
+}
+
 /// Libraries read their variables when they are loaded, and `troupe down` recognizes a node by its arguments.
 void start_as_recorded(const node_options& options) {
   const auto& source = options.source;
@@ -252,15 +260,17 @@ int node_command(const node_options& options) {
     complain("node: --config-file=FILE is missing; docs/configuration.md and --print-config list all keys");
     return 2;
   }
+  log_crash_of_predecessor(loaded.config);
   for (const auto& e : loaded.errors) complain(e);
   if (!loaded.errors.empty()) return 2;
   if (options.print_config) {
     print_configuration(std::cout, loaded.config, caf);
     return std::cout.flush() ? 0 : 1;
   }
-  hold_reload_signal();
+  hold_harmless_signals();
   ::prctl(PR_SET_NAME, "troupe");  // After a restart in place, the kernel calls the process "exe".
   kerberos::use_configuration(loaded.config.kerberos_config);
+  actors::ping_watchdog_during_start();
   wait_for_predecessor(loaded.config);
   const auto starting = with_start_addresses(loaded.config);
   wait_for_own_names(starting);
