@@ -120,6 +120,7 @@ troupe_unit_test(actors/client/recipes troupe_recipes)
 troupe_unit_test(tools/shell troupe_cli)
 
 troupe_python_test(structure structure/plugin_interface.py ${CMAKE_CXX_COMPILER})
+troupe_python_test(structure structure/other_caf.py ${CMAKE_CXX_COMPILER})
 troupe_python_test(structure structure/include_direction.py ${CMAKE_SOURCE_DIR})
 troupe_python_test(structure structure/isolation.py ${CMAKE_SOURCE_DIR})
 troupe_python_test(structure structure/documents.py ${CMAKE_SOURCE_DIR})
@@ -188,6 +189,8 @@ if(TARGET troupe)
   troupe_python_test(ensemble upgrade/former_data.py)
   troupe_python_test(conformance conformance/referee.py --sequences=500)
   set_tests_properties(conformance/referee PROPERTIES SKIP_RETURN_CODE 77 COST 50)  # no java, no zookeeper
+  troupe_python_test(conformance conformance/admin_fields.py)
+  set_tests_properties(conformance/admin_fields PROPERTIES SKIP_RETURN_CODE 77)
 endif()
 
 add_subdirectory(ensemble)

@@ -145,8 +145,10 @@ json run_voting_view(const command_input& in) {
   for (const auto& member : in.node.stats.members.get().members) {
     if (member.observer) continue;
     const json addresses = json::array({member.address.text()});
-    voters[std::to_string(member.id)] = {
-        {"server_addresses", addresses}, {"election_addresses", addresses}, {"learner_type", "PARTICIPANT"}};
+    voters[std::to_string(member.id)] = {{"server_addresses", addresses},
+                                         {"election_addresses", addresses},
+                                         {"client_address", member.clients.port != 0 ? member.clients.text() : ""},
+                                         {"learner_type", "participant"}};
   }
   return {{"current_config", std::move(voters)}};
 }
@@ -162,14 +164,35 @@ json run_leader(const command_input& in) {
 }
 
 json run_observers(const command_input& in) {
-  return {{"synced_observers", in.node.stats.synced_observers.load()}, {"observers", json::array()}};
+  const auto& stats = in.node.stats;
+  const auto members = stats.members.get();
+  json observers = json::array();
+  for (const auto& learner : stats.others.get().positions) {
+    const auto* member = members.find(learner.id);
+    if (member == nullptr || !member->observer) continue;
+    observers.push_back(
+        {{"sid", learner.id}, {"remote_socket_address", member->address.text()}, {"last_zxid", learner.logged}});
+  }
+  return {{"synced_observers", stats.synced_observers.load()}, {"observers", std::move(observers)}};
 }
 
 json run_zabstate(const command_input& in) {
-  const bool standalone = in.node.stats.members.is_standalone();
-  const bool observer = in.node.stats.members.is_observer();
-  const char* phase = in.node.has_leader() && !in.node.stats.read_only ? "BROADCAST" : "ELECTION";
-  return {{"voting", !standalone && !observer}, {"zabstate", standalone ? "" : phase}};
+  const auto& stats = in.node.stats;
+  if (stats.members.is_standalone()) return {{"voting", false}, {"zabstate", ""}};
+  const auto own = stats.members.own_addresses();
+  const auto peers = own.peers.value_or(endpoint{}).text();
+  const json peer_port = {{"all_addresses", json::array({peers})}, {"one", peers}};
+  const std::int64_t zxid = stats.zxid;
+  return {{"myid", in.self},
+          {"is_leader", in.node.leads()},
+          {"quorum_address", peer_port},
+          {"election_address", peer_port},
+          {"client_address", own.clients.text()},
+          {"voting", !stats.members.is_observer()},
+          {"last_zxid", fmt::format("{:#x}", zxid)},
+          {"zab_epoch", epoch_of(zxid)},
+          {"zab_counter", counter_of(zxid)},
+          {"zabstate", in.node.has_leader() && !stats.read_only ? "broadcast" : "election"}};
 }
 
 // ---- Sessions and watches

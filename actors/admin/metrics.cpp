@@ -88,6 +88,11 @@ double seconds_since(std::int64_t began_ms, std::int64_t now_ms) {
   return began_ms < 0 || began_ms > now_ms ? 0.0 : static_cast<double>(now_ms - began_ms) / 1000;
 }
 
+double plugin_crash_age_seconds(input in) {
+  const std::int64_t crashed_ms = in.stats.plugin_crashed_ms;
+  return crashed_ms < 0 ? -1 : seconds_since(crashed_ms, in.now_ms);
+}
+
 double standby_lag_seconds(input in) {
   if (!in.stats.members.is_observer()) return 0;
   const auto shown = in.stats.status.get();
@@ -301,6 +306,9 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.looking_count); }},
       {"unrecoverable_error_count", kind::counter, zookeeper, all, "Always 0, because a node exits at such an error",
        [](input) { return value_of(0); }},
+      {"plugin_crash_age_seconds", kind::gauge, troupe, all,
+       "Time since a plug-in crashed and restarted the node; -1: never",
+       [](input in) { return value_of(plugin_crash_age_seconds(in)); }, "[crashes](request-types.md#crashes)"},
       {"open_file_descriptor_count", kind::gauge, zookeeper, all, "Open file descriptors",
        [](input in) { return value_of(in.open_descriptors); }},
       {"max_file_descriptor_count", kind::gauge, zookeeper, all, "Limit of open file descriptors",
@@ -560,6 +568,10 @@ std::vector<metric> make_metric_table() {
       {"election_time", kind::summary, zookeeper, all,
        "Time from the loss of a leader, or from startup, until the node serves (ms)",
        [](input in) { return value_of(in.stats.without_leader); }},
+      {"unavailable_time", kind::summary, zookeeper, all, "The same as election_time",
+       [](input in) { return value_of(in.stats.without_leader); }},
+      {"leader_unavailable_time", kind::summary, zookeeper, all, "The same, for the elections that this node has won",
+       [](input in) { return value_of(in.stats.until_leading); }},
   };
   table.insert(table.end(), summaries.begin(), summaries.end());
   add_dashboard_metrics(table);
@@ -642,7 +654,11 @@ std::vector<sample> sample_metrics(const node_view& node) {
 
 std::vector<monitor_entry> monitor_entries(const node_view& node) {
   std::vector<monitor_entry> entries;
-  for (const auto& [row, value] : sample_metrics(node)) {
+  auto samples = sample_metrics(node);
+  // ZooKeeper's check for Nagios reads only the first 2,048 bytes.
+  std::stable_partition(samples.begin(), samples.end(),
+                        [](const sample& one) { return one.row->from == metric::origin::zookeeper; });
+  for (const auto& [row, value] : samples) {
     if (row->is_only_for_prometheus()) continue;
     if (const auto* times = std::get_if<summary>(&value)) {
       add_summary_entries(entries, row->name, *times);

@@ -129,7 +129,7 @@ table<node_config> make_node_keys() {
        derived<c>{"`http-address`", [](c& config) { config.metrics_address = config.http_address; }},
        "Address on which `metrics-port` and `secure-metrics-port` listen."},
       {"secure-metrics-port", &c::secure_metrics_port, port_number, 0,
-       "The same as `metrics-port`, with TLS. 0 disables the port."},
+       "The same as `metrics-port`, with TLS. If both are equal, one port accepts both. 0 disables the port."},
       {"metrics-certificate", nested(&c::metrics_tls, &pem::certificate), pem_file, unset{},
        "PEM file or key store with the certificate and the key of `secure-metrics-port`."},
       key<c>{"metrics-key-password", nested(&c::metrics_tls, &pem::key_password), password, unset{},

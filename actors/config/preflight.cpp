@@ -41,7 +41,7 @@ std::vector<listening_place> listening_places(const node_config& config) {
   if (config.http_port != 0 && config.http_port_required)
     result.push_back({{config.http_address, config.http_port}, "http-port"});
   if (config.metrics_port != 0) result.push_back({{config.metrics_address, config.metrics_port}, "metrics-port"});
-  if (config.secure_metrics_port != 0)
+  if (config.secure_metrics_port != 0 && config.secure_metrics_port != config.metrics_port)
     result.push_back({{config.metrics_address, config.secure_metrics_port}, "secure-metrics-port"});
   if (config.peer_address) result.push_back({*config.peer_address, "peer-address"});
   return result;

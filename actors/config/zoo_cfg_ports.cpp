@@ -11,6 +11,7 @@ namespace {
 const std::string all_addresses = "0.0.0.0";
 constexpr std::int64_t default_admin_port = 8080;
 constexpr std::int64_t default_metrics_port = 7000;
+constexpr std::int64_t no_metrics_port = -1;
 
 // In the next three, `theirs` is "ssl." or "ssl.quorum.", and `ours` is "tls-", "peer-tls-" or "http-".
 
@@ -106,7 +107,7 @@ void translate_peer_tls(translation& to) {
 bool translate_secure_metrics_port(translation& to) {
   const std::string key = "metricsProvider.httpsPort";
   const auto port = to.number(key);
-  if (!port) return false;
+  if (!port || *port == no_metrics_port) return false;
   to.set_number("secure-metrics-port", *port, key);
   if (to.text("metricsProvider.ssl.keyStore.location").empty() && !to.is_overridden("metrics-certificate"))
     to.refuse(*to.find(key),
@@ -115,7 +116,15 @@ bool translate_secure_metrics_port(translation& to) {
   to.copy_text("metricsProvider.ssl.keyStore.password", "metrics-key-password");
   const bool has_trust_store =
       !to.peek("metricsProvider.ssl.trustStore.location").empty() || to.is_overridden("metrics-ca");
-  if (!to.is_true("metricsProvider.ssl.need.client.auth", has_trust_store)) return true;
+  const std::string needs_certificate = "metricsProvider.ssl.need.client.auth";
+  if (!to.is_true(needs_certificate, true)) return true;
+  // ZooKeeper would not start, but release 0.5 did.
+  if (!has_trust_store && to.find(needs_certificate) == nullptr) {
+    to.remarks.push_back(to.find(key)->place +
+                         " admits callers without a certificate: set metricsProvider.ssl.trustStore.location, or " +
+                         needs_certificate + "=false");
+    return true;
+  }
   if (!has_trust_store)
     to.refuse(*to.find(key), "metricsProvider.ssl.trustStore.location is missing: name the store with the callers' CA");
   to.copy_path("metricsProvider.ssl.trustStore.location", "metrics-ca");
@@ -130,8 +139,8 @@ std::int64_t translate_metrics_port(translation& to) {
   if (provider != nullptr && !is_prometheus && !provider->value.ends_with(".DefaultMetricsProvider"))
     to.ignore(*provider, "Troupe cannot load Java classes; it serves its metrics to Prometheus");
   const bool has_tls = translate_secure_metrics_port(to);
-  const auto port =
-      to.number("metricsProvider.httpPort").value_or(is_prometheus && !has_tls ? default_metrics_port : 0);
+  auto port = to.number("metricsProvider.httpPort").value_or(is_prometheus && !has_tls ? default_metrics_port : 0);
+  if (port == no_metrics_port) port = 0;
   if (port == 0 && !has_tls) return 0;
   to.set_number("metrics-port", port, "metricsProvider.httpPort");
   // Left unset, it follows the http-address of --set.

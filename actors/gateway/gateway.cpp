@@ -108,7 +108,9 @@ class gateway_actor final : public io::pinned_actor,
     auto& stats = port_.stats;
     const bool has_leader = change.role != commit::role::looking;
     if (has_leader && leaderless_since_us_ != 0) {
-      stats.without_leader.add(static_cast<std::uint64_t>(port_.loop.now_us() - leaderless_since_us_));
+      const auto unavailable_us = static_cast<std::uint64_t>(port_.loop.now_us() - leaderless_since_us_);
+      stats.without_leader.add(unavailable_us);
+      if (change.role == commit::role::leading) stats.until_leading.add(unavailable_us);
       leaderless_since_us_ = 0;
     } else if (!has_leader && leaderless_since_us_ == 0) {
       ++stats.looking_count;

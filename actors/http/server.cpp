@@ -354,7 +354,7 @@ struct server::impl {
     if (secure_metrics_listener.fd) {
       auto how = port_options("secure metrics port", &impl::secure_metrics_port_route);
       how.certificates = of_node.metrics_certificates;
-      how.allows_plain = false;
+      how.allows_plain = config.metrics_port == config.secure_metrics_port;
       ports.push_back(std::make_unique<port>(system, std::move(secure_metrics_listener), std::move(how)));
     }
   }
@@ -385,7 +385,7 @@ server::server(const node_config& config) : impl_(std::make_unique<impl>(config)
                              endpoint{config.http_address, config.http_port}.text(),
                              config.has_console() ? ", with the console" : ""));
   }
-  if (config.metrics_port != 0) {
+  if (config.metrics_port != 0 && config.metrics_port != config.secure_metrics_port) {
     impl_->metrics_listener = io::listen_on(config.metrics_address, config.metrics_port, listen_backlog);
     spdlog::info("serving metrics at " + endpoint{config.metrics_address, config.metrics_port}.text());
   }

@@ -1,8 +1,9 @@
 #pragma once
-/// SIGTERM, SIGINT and SIGHUP as events of the I/O thread.
+/// SIGTERM, SIGINT, SIGHUP and SIGQUIT as events of the I/O thread.
 
 #include <pthread.h>
 #include <signal.h>
+#include <spdlog/spdlog.h>
 #include <sys/epoll.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -24,6 +25,7 @@ class signals final : public io::fd_handler {
     sigaddset(&mask_, SIGTERM);
     sigaddset(&mask_, SIGINT);
     sigaddset(&mask_, SIGHUP);
+    sigaddset(&mask_, SIGQUIT);
     if (pthread_sigmask(SIG_BLOCK, &mask_, nullptr) != 0)
       throw std::system_error(errno, std::generic_category(), "pthread_sigmask");
     signal(SIGPIPE, SIG_IGN);
@@ -40,6 +42,9 @@ class signals final : public io::fd_handler {
     while (read(fd, &info, sizeof info) == sizeof info) {
       if (info.ssi_signo == SIGHUP) {
         reload_();
+      } else if (info.ssi_signo == SIGQUIT) {
+        // Operators and their scripts ask ZooKeeper's JVM for a thread dump with it.
+        spdlog::warn("SIGQUIT is ignored: the node has no thread dump; use `troupe status` and `troupe why`");
       } else {
         stop_(info.ssi_signo == SIGINT ? "SIGINT" : "SIGTERM");
       }

@@ -33,6 +33,7 @@ if(TARGET troupe)
   troupe_python_test(ensemble leader_priority.py)
   troupe_python_test(ensemble connection_matrix.py)
   troupe_python_test(ensemble packet_loss.py)
+  troupe_python_test(ensemble zookeeper_monitoring.py)
   if(NOT TROUPE_SANITIZE)  # a sanitizer must be the first library of a process, and it multiplies the memory
     add_library(large_host_shim MODULE large_host_shim.cpp)
     target_link_libraries(large_host_shim PRIVATE troupe_warnings)

@@ -121,7 +121,7 @@ class HttpPort(harness.EnsembleTest):
             for name in "monitor", "zabstate", "environment", "system_properties", "get_trace_mask":
                 self.assertIsNone(self.json("/commands/" + name)["error"], name)
             self.assertEqual(self.json("/commands/set_trace_mask", traceMask=306)["tracemask"], 306)
-            self.assertEqual(self.json("/commands/zabstate")["zabstate"], "ELECTION")
+            self.assertEqual(self.json("/commands/zabstate")["zabstate"], "election")
             for question in ("znode", "connections"):
                 self.assertIn("this node has no leader", self.json(CONSOLE + question, path="/", status=503)["error"])
             harness.wait_until(lambda: 'server_state="looking"' in self.ask("/metrics")[1], "/metrics shows that the node is looking")

@@ -43,6 +43,22 @@ class AdminInterfaces(ZooCfgTest):
         context.load_cert_chain(pem)
         self.assertIn(b"\nunrecoverable_error_count 0", ask(http.client.HTTPSConnection("127.0.0.1", port + 2, context=context), "GET", "/metrics")[1])
 
+    def test_the_metrics_ports_may_be_equal_or_off(self):
+        ca = secure_port.Authority(self.dir)
+        port = harness.free_ports(1)
+        lines = ("metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n"
+                 f"metricsProvider.httpHost=127.0.0.1\nmetricsProvider.ssl.keyStore.location={ca.sign('node')}\n"
+                 "metricsProvider.httpPort={}\nmetricsProvider.httpsPort={}\n")
+        for plain, secure in (-1, port), (port, -1):
+            file = self.write("dataDir=data\nclientPort=2181\n" + lines.format(plain, secure), "zoo.cfg")
+            _, printed, remarks = harness.run("node", f"--zoo-cfg={file}", "--print-config")
+            self.assertLessEqual({f"metrics-port = {max(plain, 0)}", f"secure-metrics-port = {max(secure, 0)}"}, set(printed.splitlines()))
+            self.assertEqual("admits callers without a certificate" in remarks, secure != -1, remarks)
+        self.standalone(lines.format(port, port))
+        context = ssl.create_default_context(cafile=ca.file)
+        for caller in http.client.HTTPConnection("127.0.0.1", port), http.client.HTTPSConnection("127.0.0.1", port, context=context):
+            self.assertIn(b"\nleader_unavailable_time_count 1", ask(caller, "GET", "/metrics")[1])
+
     def test_shed_connections_closes_a_share_and_keeps_the_sessions(self):
         web = harness.free_ports(1)
         self.standalone("", f"--set=http-port={web}", "--set=console=false", "--set=io-threads=2")

@@ -159,8 +159,11 @@ void authenticator::on_sasl(connection& client, std::int32_t xid, std::string_vi
   const auto token = in.buffer();
   if (!in.ok()) return connections_.close(client, fx);
   // A null token makes the client continue without SASL.
-  if (settings_.users.empty() && !settings_.accepts_kerberos)
+  if (settings_.users.empty() && !settings_.accepts_kerberos) {
+    fx.log.push_back("session " + to_hex(client.session) + " from " + client.creds->front().name +
+                     " tried a SASL login, but this node has no SASL users and no keytab; see docs/security.md");
     return send_sasl_reply(client, xid, zk::err::ok, nullptr, fx);
+  }
   // No mechanism is named: the first token of DIGEST-MD5 is empty.
   const bool begins_kerberos = client.sasl_nonce.empty() && token.starts_with(gssapi_token_tag);
   if (client.kerberos_state || begins_kerberos) return submit_kerberos(client, xid, token, fx);
