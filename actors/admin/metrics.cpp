@@ -657,7 +657,7 @@ std::vector<monitor_entry> monitor_entries(const node_view& node) {
   auto samples = sample_metrics(node);
   // ZooKeeper's check for Nagios reads only the first 2,048 bytes.
   std::stable_partition(samples.begin(), samples.end(),
-                        [](const sample& one) { return one.row->from == metric::origin::zookeeper; });
+                        [](const sample& one) { return one.of->from == metric::origin::zookeeper; });
   for (const auto& [row, value] : samples) {
     if (row->is_only_for_prometheus()) continue;
     if (const auto* times = std::get_if<summary>(&value)) {
