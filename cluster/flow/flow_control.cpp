@@ -13,11 +13,13 @@ std::size_t sent_reply_bytes(const connection& conn) {
 
 /// A client leaves a node that is silent for two thirds of the session timeout, so a node that delays replies on purpose
 /// sends ping replies unasked. Other delays get none: a client should leave a node that is stuck.
+/// Rust's zookeeper-client takes an unasked reply for an error, so none is sent before that client would leave anyway.
 bool needs_keep_alive(const connection& conn, std::int64_t now_ms) {
   if (!conn.is_delayed() && conn.held == 0 && conn.wanted_bytes == 0) return false;
   // An idle client pings by itself. Some do so only while they receive nothing, and would lose their session.
   if (!conn.paused && conn.heard_ms <= conn.answered_ms) return false;
-  return conn.timeout_ms > 0 && conn.unsent() == 0 && now_ms - conn.answered_ms >= conn.timeout_ms / 6;
+  const auto longest_silence_ms = conn.timeout_ms / 5 * 2;
+  return conn.timeout_ms > 0 && conn.unsent() == 0 && now_ms - conn.answered_ms >= longest_silence_ms;
 }
 
 }  // namespace

@@ -70,6 +70,15 @@ TEST_CASE_FIXTURE(port, "an unfinished frame is closed only when another one wai
   CHECK(pinged == ids{2});
 }
 
+TEST_CASE_FIXTURE(port, "a throttled client gets no unasked ping reply while it has time to send a ping") {
+  at(1).heard_ms = 1;
+  control.set_delayed(at(1), false, true, 1);
+  control.on_tick(2'399);
+  CHECK(pinged.empty());
+  control.on_tick(2'400);
+  CHECK(pinged == ids{1});
+}
+
 TEST_CASE_FIXTURE(port, "a client that does not read is closed only while the pool is short, and a slow one never") {
   const auto body = std::make_shared<const std::string>(mib, 'x');
   for (const auto id : ids{1, 2}) {
