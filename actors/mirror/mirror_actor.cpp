@@ -246,7 +246,7 @@ void recopy_if_requested(const node_config& config) {
     return std::ranges::any_of(parse_mirror_servers(config.mirror_servers),
                                [](const endpoint& server) { return zkclient::client::is_listening(server.text()); });
   };
-  const auto warning = mirror::handle_recopy_request(*mirror::local_recopy_disk(config.data_dir), is_leader_reachable);
+  const auto warning = mirror::handle_recopy_request(config.data_dir, is_leader_reachable);
   if (!warning.empty()) spdlog::warn(warning);
 }
 

@@ -2,76 +2,78 @@
 
 #include <doctest/doctest.h>
 
+#include <cstdlib>
+
+#include "actors/mirror/protocol/note.hpp"
+#include "persistence/directory/set_aside.hpp"
+
 namespace troupe::mirror {
 
 namespace {
 
-struct node_with_copy : recopy_disk {
-  std::optional<mirror::note> stored = mirror::note{};
-  bool is_readable = true;
-  bool is_requested = false;
-  bool has_files = true;
+struct node_with_copy {
+  node_with_copy() {
+    REQUIRE(::mkdtemp(name.data()) != nullptr);
+    data = name;
+    store({});
+  }
+  ~node_with_copy() { std::filesystem::remove_all(data); }
+
+  void store(const mirror::note& now) const { write_note(data, now, persistence::system_medium()); }
+  persistence::directory_state files() const { return persistence::read_directory(data); }
+  std::string obstacle() const {
+    return obstacle_to_recopy(data, [this] { return has_leader; });
+  }
+  std::string start() const {
+    return handle_recopy_request(data, [this] { return has_leader; });
+  }
+
+  std::string name = std::filesystem::temp_directory_path() / "troupe-recopy-XXXXXX";
+  std::filesystem::path data;
   bool has_leader = true;
-
-  std::filesystem::path request_path() const override { return "data/recopy"; }
-  std::optional<mirror::note> note() override {
-    if (!is_readable) throw std::runtime_error("unreadable");
-    return stored;
-  }
-  bool has_request() override { return is_requested; }
-  void create_request() override { is_requested = true; }
-  void remove_request() override { is_requested = false; }
-  std::filesystem::path set_files_aside() override {
-    is_requested = false;
-    return std::exchange(has_files, false) ? "data/before-1" : "";
-  }
-
-  recopy_plan plan() {
-    return plan_recopy(*this, [this] { return has_leader; });
-  }
-  std::string start() {
-    return handle_recopy_request(*this, [this] { return has_leader; });
-  }
 };
 
 }  // namespace
 
 TEST_CASE_FIXTURE(node_with_copy, "A node gives up its copy at the first start after the request") {
-  CHECK(plan() == recopy_plan::give_up_copy);
+  CHECK(obstacle().empty());
   CHECK(start().empty());
-  request_recopy(*this, plan());
-  CHECK(has_files);
-  CHECK(start().find("data/before-1") != std::string::npos);
-  CHECK(!has_files);
+  request_recopy(data);
+  CHECK(files().mirror->has_value());
+  const auto warning = start();
+  const auto aside = persistence::last_set_aside(data);
+  CHECK(warning.find("the old files are in " + aside.string() + ",") != std::string::npos);
+  CHECK(persistence::read_directory(aside).mirror->has_value());
+  CHECK_FALSE(files().mirror->has_value());
+  CHECK_FALSE(files().wants_recopy);
 }
 
-TEST_CASE_FIXTURE(node_with_copy, "An obstacle ends an earlier request to recopy, and prevents a new one") {
-  request_recopy(*this, plan());
-  auto expected = recopy_plan::cut_over_has_begun;
-  SUBCASE("sealing") { stored->seal = 1; }
-  SUBCASE("guided") { stored->how = mirror::cut_over::guided; }
-  SUBCASE("taken over") { stored->taken_over = true; }
+TEST_CASE_FIXTURE(node_with_copy, "An obstacle ends an earlier request to recopy") {
+  request_recopy(data);
+  std::string expected = "the cut-over has begun";
+  SUBCASE("sealing") { store({.seal = 1}); }
+  SUBCASE("guided") { store({.how = mirror::cut_over::guided}); }
+  SUBCASE("taken over") { store({.taken_over = true}); }
   SUBCASE("no copy") {
-    stored.reset();
-    expected = recopy_plan::no_copy;
+    std::filesystem::remove(data / "mirror");
+    expected = "the node has no copy";
   }
   SUBCASE("no leader") {
     has_leader = false;
-    expected = recopy_plan::no_leader;
+    expected = "no address in `mirror` accepts a connection";
   }
-  CHECK(plan() == expected);
-  CHECK(start() == "data/recopy: ignored and removed, because " + obstacle_of(expected));
-  request_recopy(*this, plan());
-  CHECK(!is_requested);
-  CHECK(has_files);
+  CHECK(obstacle().starts_with(expected));
+  CHECK(start() == name + "/recopy: ignored and removed, because " + obstacle());
+  CHECK_FALSE(files().wants_recopy);
+  CHECK(persistence::last_set_aside(data).empty());
 }
 
 TEST_CASE_FIXTURE(node_with_copy, "A node that cannot read its note keeps the files and the request") {
-  request_recopy(*this, plan());
-  is_readable = false;
-  CHECK_THROWS_WITH(start(), "unreadable");
-  CHECK(is_requested);
-  CHECK(has_files);
+  request_recopy(data);
+  persistence::system_medium().replace(data / "mirror", "x");
+  CHECK_THROWS_WITH(start(), doctest::Contains("is corrupt"));
+  CHECK(files().wants_recopy);
+  CHECK(persistence::last_set_aside(data).empty());
 }
 
 }  // namespace troupe::mirror

@@ -213,10 +213,9 @@ int request_recopy(const migrate_options& o) {
   const auto is_leader_reachable = [&] {
     return !migration::sign_of_listener(parse_mirror_servers(config.mirror_servers)).empty();
   };
-  const auto disk = mirror::local_recopy_disk(directory);
-  const auto plan = mirror::plan_recopy(*disk, is_leader_reachable);
-  if (plan != mirror::recopy_plan::give_up_copy) throw usage_error("migrate recopy: " + mirror::obstacle_of(plan));
-  if (!o.is_dry_run) mirror::request_recopy(*disk, plan);
+  const auto obstacle = mirror::obstacle_to_recopy(directory, is_leader_reachable);
+  if (!obstacle.empty()) throw usage_error("migrate recopy: " + obstacle);
+  if (!o.is_dry_run) mirror::request_recopy(directory);
   std::cout << "At its next start the node " << (o.is_dry_run ? "would" : "will") << " move its files to "
             << (directory / "before-TIME").string() << ", and copy ZooKeeper's data again.\n";
   return 0;
