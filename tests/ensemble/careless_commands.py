@@ -1,6 +1,5 @@
 """`restore` and `recover`, one step beside the runbook: on the wrong machine, on stopped nodes, or during a partition."""
 
-import pathlib
 import shutil
 
 import harness
@@ -42,9 +41,9 @@ class Minorities(CarelessTest):
         e.wait_for_service(2, 3)
         never(lambda: e.mode(1), "node 1 serves")
         e.stop(2, 3)
-        self.assertIn("touch DATA-DIR/resync", printed)
+        self.assertIn("or empty its data directory", printed)
         for node in 2, 3:
-            pathlib.Path(e.data(node), "resync").touch()
+            e.wipe(node)
         e.start(2, 3)
         self.check_one_tree((1, 2, 3), "/archived")
 

@@ -117,12 +117,13 @@ class Service(unittest.TestCase):
         self.machines.stop()
         self.machines.lose_disks(1)
         self.sh(1, f"install -o {USER} /dev/null {DATA}/resync")
+        self.machines.start(2)
+        self.machines.wait_for(lambda: "node 2 is unreachable" not in self.sh(1, f"troupe restore {CONFIG} --dry-run"), "node 2 answers")
         self.assertIn("node 3 is unreachable", self.sh(1, f"sudo troupe restore {CONFIG}"))
         self.machines.start()
         self.write(b"restored")
         logs = [self.machines.server_log(node).from_now() for node in self.machines.nodes]
-        for node in 2, 3:
-            self.sh(node, self.remedy("node-fenced", "resync", node))
+        self.sh(3, self.remedy("node-fenced", "resync", 3))
         self.assert_serves(b"restored")
         self.machines.wait_for(lambda: sorted(map(self.machines.mode, self.machines.nodes), key=str) == ["follower", "follower", "leader"], "all vote")
         self.write(b"archived again")

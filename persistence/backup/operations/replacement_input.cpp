@@ -62,7 +62,7 @@ repository_view view_repository(environment& env, const std::filesystem::path& c
     const auto& base = all.bases.back();
     view.end = {base.timeline, base.history, base.epochs, base.epoch, all.end_of(base)};
     if (listing != nullptr) *listing = all;
-  } catch (const persistence::storage_error& e) {
+  } catch (const std::runtime_error& e) {
     view.problem = e.what();
   }
   return view;

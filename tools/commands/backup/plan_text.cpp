@@ -18,19 +18,6 @@ using backup::node_list_text;
 
 std::string extent_text(zxid_t last) { return last == 0 ? " has no data" : " has the history up to " + to_hex(last); }
 
-void print_surveyed_nodes(const backup::ensemble_survey& nodes) {
-  for (const auto& node : nodes.states) {
-    const auto& data = node.offered();
-    std::cout << node_list_text({node.id}) << " (" << nodes.addresses.at(node.id).text() << ")"
-              << (node.serving ? " serves, and" : "") << extent_text(data.last)
-              << (data.set_aside.empty() ? "" : ", in " + data.set_aside) << "\n";
-    if (node.corrupt)
-      std::cout << "  Its corrupt files may have more. To use those, stop the nodes and run `troupe recover --data`.\n";
-  }
-  for (const auto& [id, why] : nodes.absent)
-    std::cout << node_list_text({id}) << " is unreachable at " << nodes.addresses.at(id).text() << ": " << why << "\n";
-}
-
 std::vector<node_id> members_in_role(const zab::membership& list, bool observer) {
   std::vector<node_id> ids;
   for (const auto& one : list.members)
@@ -55,9 +42,21 @@ void print_restore_point(const backup::restore_point& point) {
   print_restore_shortfall(point);
 }
 
+void print_surveyed_nodes(const backup::ensemble_survey& nodes) {
+  for (const auto& node : nodes.states) {
+    const auto& data = node.offered();
+    std::cout << node_list_text({node.id}) << " (" << nodes.addresses.at(node.id).text() << ")"
+              << (node.serving ? " serves, and" : "") << extent_text(data.last)
+              << (data.set_aside.empty() ? "" : ", in " + data.set_aside) << "\n";
+    if (node.corrupt)
+      std::cout << "  Its corrupt files may have more. To use those, stop the nodes and run `troupe recover --data`.\n";
+  }
+  for (const auto& [id, why] : nodes.absent)
+    std::cout << node_list_text({id}) << " is unreachable at " << nodes.addresses.at(id).text() << ": " << why << "\n";
+}
+
 void print_restore_plan(const backup::replacement_input& now, const backup::announced_replacement& plan) {
   const auto& point = plan.restored.point;
-  print_surveyed_nodes(now.nodes);
   for (const auto& old : plan.restored.replaced)
     std::cout << old.directory.string() << (old.last ? extent_text(*old.last) : " cannot be read: " + old.problem)
               << "\n";
@@ -91,7 +90,6 @@ void print_restore_plan(const backup::replacement_input& now, const backup::anno
 }
 
 void print_recovery_plan(const backup::replacement_input& now, const backup::announced_replacement& plan) {
-  print_surveyed_nodes(now.nodes);
   std::cout << (plan.archived.last != 0 ? "The repository" + extent_text(plan.archived.last)
                                         : "No backup was considered.")
             << "\n\nPlan\n  Data: from " << (plan.from_repository ? "the repository" : node_list_text({plan.source}))

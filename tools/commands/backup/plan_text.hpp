@@ -9,6 +9,7 @@ namespace troupe::tools {
 void print_restore_point(const backup::restore_point&);
 void print_restore_shortfall(const backup::restore_point&);
 
+void print_surveyed_nodes(const backup::ensemble_survey&);
 void print_restore_plan(const backup::replacement_input&, const backup::announced_replacement&);
 void print_recovery_plan(const backup::replacement_input&, const backup::announced_replacement&);
 

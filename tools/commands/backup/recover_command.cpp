@@ -194,6 +194,7 @@ int recover_running_nodes(const recover_options& o, const node_config& node) {
   running_nodes channel(node);
   backup::replacement operation(env, channel, {backup::replacement_kind::recover_running, o.choice, o.ignore_lease});
   const auto& now = operation.survey();
+  print_surveyed_nodes(now.nodes);
   print_recovery_plan(now, operation.plan());
   if (!o.dry_run) {
     require_yes("Recover?", o.yes || o.in_place);

@@ -119,6 +119,7 @@ void restore_ensemble(backup::environment& env, const restore_options& o, const 
   backup::replacement operation(env, channel,
                                 {.kind = backup::replacement_kind::restore, .replace_serving = o.replace});
   const auto& now = operation.survey();
+  print_surveyed_nodes(now.nodes);
   auto request = restore_request_of(o);
   request.logs = with_earlier_data({node.data_dir});
   const auto& plan =
@@ -138,9 +139,8 @@ void restore_ensemble(backup::environment& env, const restore_options& o, const 
     std::cout << "Restored. Start " << backup::node_list_text({node.id}) << ".\n";
   else
     std::cout << "Restored " << backup::node_list_text({node.id})
-              << ". Each other node must give up its data first: run `touch DATA-DIR/resync` on its machine,\nor this "
-                 "command with --to-zxid="
-              << zxid_text(plan.restored.point.zxid) << ". Then start all nodes.\n";
+              << ". Before you start the nodes, run this command with --to-zxid=" << zxid_text(plan.restored.point.zxid)
+              << "\non the machine of each other node, or empty its data directory.\n";
 }
 
 void restore_subtree(const restore_options& o, backup::restore_plan plan) {
