@@ -394,7 +394,7 @@ void ensemble_operator::avoid_second_ensemble() {
     if (is_new(id) && (!finds_data || listed.quorum(marked))) {
       nodes_.stop(id);
       n.on_disk.heal();
-      persistence::forget_new(directory_of(id), n.on_disk.medium());
+      n.on_disk.medium().move(directory_of(id) / persistence::new_node_file, {});
       world_.trace([&] { return "node " + std::to_string(id) + " is not marked new any more"; });
     }
     if (finds_data || !n.file.auto_bootstrap) continue;
