@@ -66,7 +66,7 @@ class crashing final : public request_type {
   __attribute__((no_sanitize("undefined"))) std::string handle(std::string_view request,
                                                                request_context& tree) override {
     const auto& how = about_.name;
-    if (is_memory_corrupt) throw request_failed(troupe::zk::err::data_inconsistency, "a crashed process serves on");
+    if (is_memory_corrupt) throw request_failed(troupe::zk::err::bad_version, "a crashed process serves on");
     if (request == "{valid}") return "{}";
     if (how == "computes") {
       compute();
