@@ -272,7 +272,10 @@ class Ensemble(Nodes, External):
         return self.pid(node) != 0
 
     def signal(self, node, number):
-        os.kill(self.pid(node), number)
+        pid = self.pid(node)
+        if not pid:  # kill(0) would signal the whole process group of the test.
+            raise ProcessLookupError("node %d does not run" % node)
+        os.kill(pid, number)
 
     def pause(self, node):
         self.signal(node, signal.SIGSTOP)
