@@ -91,7 +91,9 @@ struct trapping_hook final : caf::thread_hook {
 _Unwind_Reason_Code add_frame(_Unwind_Context* frame, void* argument) {
   constexpr int max_frames = 64;
   auto& found = *static_cast<crash*>(argument);
-  const auto address = _Unwind_GetIP(frame);
+  int is_exact = 0;
+  auto address = _Unwind_GetIPInfo(frame, &is_exact);
+  if (is_exact == 0) --address;  // A return address may belong to the source line after the call.
   Dl_info object{};
   if (::dladdr(reinterpret_cast<void*>(address), &object) == 0) return _URC_NO_REASON;
   const auto plugin = plugins_by_base->find(object.dli_fbase);

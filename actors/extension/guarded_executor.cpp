@@ -26,12 +26,13 @@ using zk::err;
 namespace {
 
 constexpr std::chrono::milliseconds sampling_interval{1};
-/// The node does not wait longer than this, beyond the type's limit, for a handler that gets no CPU or waits for a disk.
-constexpr std::chrono::seconds longest_starvation{1};
+/// The node does not wait longer than this, beyond the type's limit, for a handler that computes, gets no CPU or waits for a disk.
+constexpr std::chrono::seconds longest_overtime{1};
 /// A shorter suspension is not a finding.
 constexpr std::chrono::seconds lasting_suspension{2};
 /// A shorter call cannot take much memory.
 constexpr std::chrono::milliseconds unwatched_time{10};
+const auto process_start = extension_board::clock::now();
 
 /// What the caller and the thread of one version of a type share.
 struct type_state {
@@ -82,10 +83,8 @@ void handle(job& j) {
     j.clock.emplace();
   }
   outcome result;
-  if (context) {
-    run_trapped(j.state->label,
-                [&] { result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context); });
-  }
+  const auto perform = [&] { result = extension::perform(*j.type.type, j.type.about.bounds, j.request, *context); };
+  if (context) run_trapped(j.state->label, perform);
   std::lock_guard hold(j.lock);
   j.result = std::move(result);
   j.done = true;
@@ -103,16 +102,19 @@ void watch_memory(job& j) {
   });
 }
 
-/// Until the handler has returned or used up its time.
+/// Closes the gate when the handler's time is over. A handler that still computes then may be overwriting memory on its way to a
+/// crash, so the node serves nobody until that handler returns or sleeps.
 void wait_for_handler(job& j, std::unique_lock<std::mutex>& hold) {
   const std::chrono::milliseconds limit(j.type.about.bounds.time_ms);
-  for (std::chrono::milliseconds waited{0}; waited < limit + longest_starvation; waited += sampling_interval) {
+  for (std::chrono::milliseconds waited{0}; waited < limit + longest_overtime; waited += sampling_interval) {
     if (j.changed.wait_for(hold, sampling_interval, [&] { return j.done; })) return;
     if (!j.clock) continue;
     hold.unlock();  // Otherwise the handler would be found asleep at the gate.
     const auto used = j.clock->sample(sampling_interval);
+    const bool may_be_left = used >= limit && j.clock->is_asleep();
     hold.lock();
-    if (used >= limit) return;
+    if (j.done || may_be_left) return;
+    if (used >= limit) j.context = nullptr;
     if (used >= unwatched_time) watch_memory(j);
   }
 }
@@ -149,7 +151,9 @@ guarded_executor::guarded_executor(caf::actor_system& system, const extension::r
     w = std::make_shared<worker>();
     w->state->label = type.about.name + "@" + std::to_string(type.about.version);
     w->state->board = board;
-    w->state->suspended_until = recent_crashes(w->state->label).suspended_until();
+    // A node that takes long to load its tree must still spend most of its time serving.
+    if (const auto crashes = recent_crashes(w->state->label); crashes.last)
+      w->state->suspended_until = crashes.suspended_until + 4 * (extension_board::clock::now() - process_start);
     const status::extension_report suspended{status::extension_kind::request_type, w->state->label,
                                              status::extension_state::crashed};
     if (board != nullptr) board->set(suspended, {}, w->state->suspended_until);
@@ -184,14 +188,17 @@ outcome guarded_executor::run(const extension::registered& type, std::string_vie
   caf::anon_send(w.handle, box(std::shared_ptr<job>(j)));
   std::unique_lock hold(j->lock);
   wait_for_handler(*j, hold);
-  if (j->done) return std::move(j->result);
-  j->context = nullptr;
+  const bool is_in_time = std::exchange(j->context, nullptr) != nullptr;
+  if (j->done && is_in_time) return std::move(j->result);
+  outcome timeout{err::request_timeout,
+                  "the handler took longer than " + std::to_string(type.about.bounds.time_ms) + " ms"};
+  if (j->done) return timeout;
   w.state->publish(status::extension_state::stuck, lasting_suspension);
   watch_memory(*j);
   hold.unlock();
   spdlog::warn(fmt::format("request type '{}' did not return within {} ms: suspended until it does", type.about.name,
                            type.about.bounds.time_ms));
-  return {err::request_timeout, "the handler took longer than " + std::to_string(type.about.bounds.time_ms) + " ms"};
+  return timeout;
 }
 
 }  // namespace troupe::actors

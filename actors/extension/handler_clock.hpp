@@ -15,11 +15,11 @@ class handler_clock {
 
   /// Another thread calls this after each wait. `interval` is the wait that it asked for, because the real one includes pauses.
   std::chrono::nanoseconds sample(std::chrono::nanoseconds interval);
+  bool is_asleep() const;
   pid_t thread() const { return thread_; }
 
  private:
   std::chrono::nanoseconds cpu_time() const;
-  bool is_asleep() const;
 
   pid_t thread_;
   clockid_t cpu_clock_{};

@@ -35,8 +35,8 @@ node_executor::node_executor(caf::actor_system& system, const extension::registr
     : in_place_(processor_us), guarded_(system, known, &stats.extensions) {
   for (auto& type : known.list()) stats_.push_back(&entry_of(stats, type.about.name));
   failures_.resize(stats_.size());
-  if (const auto crashes = recent_crashes({}); crashes.count != 0)
-    stats.plugin_crashed_ms = crashes.last.time_since_epoch() / std::chrono::milliseconds(1);
+  if (const auto last = recent_crashes({}).last)
+    stats.plugin_crashed_ms = last->time_since_epoch() / std::chrono::milliseconds(1);
 }
 
 extension::outcome node_executor::run(const extension::registered& type, std::string_view request,

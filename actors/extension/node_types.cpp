@@ -54,7 +54,7 @@ node_types open_node_types(const node_config& config) {
   registration plugins(out);
   for (auto& file : config.plugins) {
     plugins.brings.clear();
-    plugins.has_crashed = actors::recent_crashes(file.string()).count != 0;
+    plugins.has_crashed = actors::recent_crashes(file.string()).last.has_value();
     load_plugin(file, plugins);
     spdlog::info(fmt::format("plug-in {}: {}", file.string(), plugins.brings.empty() ? "nothing" : plugins.brings));
   }

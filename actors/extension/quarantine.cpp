@@ -160,19 +160,15 @@ std::string take_crash_report() {
   return report;
 }
 
-steady_clock::time_point crash_history::suspended_until() const {
-  if (count == 0) return {};
-  steady_clock::duration length = first_suspension;
-  for (int earlier = 1; earlier < count; ++earlier)
-    length = std::min<steady_clock::duration>(4 * length, longest_memory);
-  return last + length;
-}
-
 crash_history recent_crashes(std::string_view name) {
   crash_history found;
   if (prepared_restart == nullptr) return found;
-  for (const auto& one : prepared_restart->crashes)
-    if (name.empty() || one.name == name) found = {found.count + 1, one.time};
+  steady_clock::duration suspension = first_suspension;
+  for (const auto& one : prepared_restart->crashes) {
+    if (!name.empty() && one.name != name) continue;
+    found = {one.time, one.time + suspension};
+    suspension = std::min<steady_clock::duration>(4 * suspension, longest_memory);
+  }
   return found;
 }
 
@@ -182,7 +178,7 @@ void report_and_quarantine(const char* cause, const char* kind, std::string_view
                           "{}: the node has crashed in the {} {}. Fix the plug-in, or remove it from `plugins`\n{}",
                           cause, kind, name, backtrace);
   const auto now = steady_clock::now();
-  if (prepared_restart != nullptr && !is_stopping && now >= recent_crashes(name).suspended_until()) {
+  if (prepared_restart != nullptr && !is_stopping && now >= recent_crashes(name).suspended_until) {
     while (is_restarting.exchange(true)) ::pause();  // Another thread has crashed first, and its restart ends this one.
     prepared_restart->add_to_history({now, name});
     restart(report.data());

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,12 +27,10 @@ void disable_quarantine();
 /// The lines that describe the crash for which this process was started, if any. Call it before there are other threads.
 std::string take_crash_report();
 
-/// The time points are those of steady_clock, which keeps running through a restart in place.
+/// The clock keeps running through a restart in place.
 struct crash_history {
-  int count = 0;
-  std::chrono::steady_clock::time_point last{};
-
-  std::chrono::steady_clock::time_point suspended_until() const;
+  std::optional<std::chrono::steady_clock::time_point> last;
+  std::chrono::steady_clock::time_point suspended_until;
 };
 
 /// `name` is a request type as NAME@VERSION, or the file of a plug-in, which stands for its actors. Empty: all of them.

@@ -63,7 +63,8 @@ class PluginFaults(unittest.TestCase):
     def test_after_each_kind_of_crash_a_new_process_serves_and_logs_the_place(self):
         self.start(1, **{"request-types": '[{name = "walks", reads = 1000000}]'})
         self.assertEqual(self.ensemble.metrics(1).wait_until(bool, "the node serves")["plugin_crash_age_seconds"], -1)
-        crashes = ["divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "exits-at-once", "exits-quickly", "aborts", "overruns"]
+        crashes = ["divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "exits-at-once", "exits-quickly", "aborts", "overruns",
+                   "lingers"]  # The last one exceeds its time limit before it crashes.
         if "TSAN_OPTIONS" not in os.environ:  # Under a sanitizer, a handler has no stack of its own.
             crashes.append("smashes")
         for name in crashes:
@@ -101,7 +102,7 @@ class PluginFaults(unittest.TestCase):
         for _ in range(2):
             harness.wait_until(lambda: works(client, "divides", b"{valid}"), "the type works", pause_s=0.2)
             self.assertRaises(ConnectionLoss, call(client, "divides").get)
-        self.ensemble.server_log(1).wait_for(re.compile(r"divides@1 has crashed this node, and is suspended here for (1[1-9]|[234]\d) more"))
+        self.ensemble.server_log(1).wait_for(re.compile(r"divides@1 has crashed this node, and is suspended here for (2[5-9]|[3-9]\d|\d{3}) more"))
         wait_for_finding(self.place, "request-type-suspended", "divides@1 (its handler has crashed)", 1)
         self.restart(1, {})
         call(self.client(1), "divides", b"{valid}").get()

@@ -81,6 +81,8 @@ class crashing final : public request_type {
     is_memory_corrupt = how != "hangs" && how != "hoards";
     if (how == "reads") return {*nowhere};
     tree.create("/half-done", "");
+    if (how == "lingers")
+      for (int i = 0; i < 4; ++i) compute();
     if (how == "divides") zero = 100 / zero;
     if (how == "writes") *nowhere = 1;
     if (how == "dangles") tree.set_data("/half-done", {nowhere, 5});
@@ -106,6 +108,7 @@ extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
   for (const auto* name : {"divides", "reads", "writes", "dangles", "recurses", "walks", "exits", "exits-at-once",
                            "exits-quickly", "aborts", "smashes", "overruns"})
     registry.add(std::make_shared<crashing>(name, 1000));
+  registry.add(std::make_shared<crashing>("lingers", 2));
   registry.add(std::make_shared<crashing>("forks", 60'000));
   for (const auto* name : {"computes", "hangs", "hoards"}) registry.add(std::make_shared<crashing>(name, 50));
 }
