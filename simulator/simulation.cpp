@@ -175,13 +175,19 @@ class run_of_one_seed {
       if (backups_) backups_->stop();
       return clones.run();
     }
-    if (backups_ && bad_disk.suits_seed() && clones.suits_seed() && world_.chance_of("careless check").one_in(3))
-      return careless_operator(world_, nodes_, take_step, *backups_).run();
     if (has_faults && bad_disk.suits_seed() && clones.suits_seed() && world_.chance_of("online check").one_in(4))
       return online_recovery_check(world_, nodes_, take_step, backups_.get()).run();
     const bool has_bad_disk = bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2);
     if (has_faults && !has_bad_disk && world_.chance_of("remedy check").one_in(2))
       return remedy_check(world_, nodes_, take_step, backups_.get()).run();
+    const bool suits_careless = !world_.set.operate && bad_disk.suits_seed() && clones.suits_seed();
+    if (suits_careless && world_.chance_of("careless check").one_in(2)) {
+      if (!backups_) {
+        backups_ = std::make_unique<backups>(world_, nodes_);
+        backups_->start();
+      }
+      return careless_operator(world_, nodes_, take_step, *backups_).run();
+    }
     if (backups_) backups_->stop();
     if (has_bad_disk)
       bad_disk.run();

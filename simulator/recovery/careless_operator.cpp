@@ -22,8 +22,14 @@ careless_operator::careless_operator(world& w, ensemble& e, std::function<void()
 }
 
 void careless_operator::run() {
-  if (!wait_until_healthy() || !backups_.repository().is_intact()) return;
   backups_.expect_failures();
+  backups_.repository().end_faults();
+  const auto has_backups = [&] {
+    pass(100);
+    const auto all = backups_.repository().inspect().list_readable();
+    return !all.bases.empty() && all.end_of(all.bases.back()) >= nodes_.watch().last_committed();
+  };
+  if (!wait_until_healthy() || !backups_.repository().is_intact() || !wait_for(has_backups, 10'000)) return;
   members_ = running_members();
   for (const auto id : nodes_.ids()) {
     if (std::ranges::count(members_, id) == 0) stop(id);
