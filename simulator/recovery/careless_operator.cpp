@@ -139,6 +139,7 @@ void careless_operator::recover_running(running_command& command) {
 void careless_operator::recover_stopped(running_command& command) {
   if (command.runs_here()) throw std::runtime_error("the directory is in use");
   const auto here = command.here();
+  if (nodes_.is_stray(here.id)) throw std::runtime_error("the oracle knows only ensembles that have served");
   backup::recovery operation(command.machine,
                              {.data = {here.data}, .in_place = true, .choice = backup::recovery_choice::data});
   operation.survey();

@@ -11,6 +11,7 @@
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/worker/lease.hpp"
+#include "persistence/directory/opening_plan.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/repair/directory_check.hpp"
@@ -47,7 +48,7 @@ TEST_CASE_FIXTURE(operated_node, "a backup by hand of one of several voters ends
   create();
   const auto planned = [&] { return manual_backup(env, {data.path}).plan().committed; };
   CHECK(planned() == last());
-  persistence::establish_origin(data.path, false, 0);
+  persistence::write_origin(data.path, {}, persistence::system_medium());
   CHECK(planned() == checkpoint);
   persistence::commit_point_writer point(data.path);
   point.write(make_zxid(2, 1));  // not in this log
@@ -60,7 +61,7 @@ TEST_CASE_FIXTURE(operated_node, "a backup by hand of one of several voters ends
 
 TEST_CASE_FIXTURE(operated_node, "a backup by hand of a voter that has received nothing yet advises another node") {
   persistence::establish(*persistence::open_storage({.directory = fresh.path, .ballast = false}).log, 1);
-  persistence::establish_origin(fresh.path, false, 0);
+  persistence::write_origin(fresh.path, {}, persistence::system_medium());
   CHECK_THROWS_WITH(manual_backup(env, {fresh.path}).execute(), Contains("back up a node that serves"));
 }
 
@@ -72,7 +73,7 @@ TEST_CASE_FIXTURE(operated_node, "a backup by hand replaces a corrupted backup o
 
 TEST_CASE_FIXTURE(operated_node, "a backup by hand of a lagging node in a later epoch does not become the newest") {
   kept.take(data.path, last(), now_ms);
-  persistence::establish_origin(data.path, false, 0);
+  persistence::write_origin(data.path, {}, persistence::system_medium());
   persistence::establish(*node.log, 2);
   CHECK_THROWS_WITH(manual_backup(env, {data.path}), doctest::Contains("would supersede"));
 }
@@ -203,7 +204,7 @@ TEST_CASE_FIXTURE(operated_node,
 }
 
 TEST_CASE_FIXTURE(operated_node, "a backup by hand waits for the commit point, and its plan writes nothing") {
-  persistence::establish_origin(data.path, false, 0);
+  persistence::write_origin(data.path, {}, persistence::system_medium());
   env.while_sleeping = [&] { persistence::commit_point_writer(data.path).write(last()); };
   CHECK(manual_backup(env, {data.path}).plan().committed == last());
   CHECK(kept.file_names().empty());
@@ -386,16 +387,16 @@ TEST_CASE_FIXTURE(operated_node, "a new ensemble begins above the epochs of the 
 }
 
 TEST_CASE_FIXTURE(operated_node, "a single voter may use data that was recovered for its observers too") {
-  auto& files = persistence::system_medium();
-  persistence::write_origin(fresh.path, {last(), true}, files);
-  CHECK_THROWS(persistence::refuse_lone_voter(fresh.path, true));
-  persistence::release_shared_origin(fresh.path, files);
-  CHECK_NOTHROW(persistence::refuse_lone_voter(fresh.path, true));
-
-  persistence::write_origin(fresh.path, {last(), true}, files);
-  CHECK(persistence::establish_origin(fresh.path, false, 0) == last());
-  persistence::release_shared_origin(fresh.path, files);
-  CHECK_THROWS(persistence::refuse_lone_voter(fresh.path, true));
+  const auto opens_alone = [&](bool is_shared, bool has_only_observers) {
+    persistence::write_origin(fresh.path, {last(), is_shared}, persistence::system_medium());
+    persistence::storage_settings alone;
+    alone.decides_alone = true;
+    alone.has_only_observers = has_only_observers;
+    persistence::plan_opening(persistence::read_directory(fresh.path), alone);
+  };
+  CHECK_THROWS_AS(opens_alone(true, false), persistence::lone_voter_refusal);
+  CHECK_NOTHROW(opens_alone(true, true));
+  CHECK_THROWS_AS(opens_alone(false, true), persistence::lone_voter_refusal);
 }
 
 TEST_CASE_FIXTURE(operated_node, "an unreadable manifest blocks only the restore of its own timeline") {
