@@ -445,7 +445,8 @@ void ensemble::start(node_id id) {
     world_.count(opened.damaged.empty() ? "damage healed at start" : "damaged records wanted");
     world_.trace([&] { return "node " + std::to_string(id) + " heals: " + opened.healing; });
   }
-  if (auto s = opened.log->state(); opened.lost && s.last == 0 && s.accepted_epoch == 0) {
+  const bool awaits_data = opened.lost || persistence::read_directory(file.data_dir / "damaged", files).wants_resync;
+  if (auto s = opened.log->state(); awaits_data && s.last == 0 && s.accepted_epoch == 0) {
     on_emptied(n);
   }
   observer_of(n).on_boot(n, *opened.log, opened.database->zxid());

@@ -38,6 +38,9 @@ start_plan plan_start(node_config file, const persistence::directory_state& foun
   }
   plan.storage = storage_of(config);
   plan.storage.needs_stored_members = file_decides_alone;
+  // Nodes that were told to copy the data of others must not serve an empty tree when they cannot reach those.
+  const bool awaits_data = found.wants_resync || found.repair_step.or_if_corrupt(1) != 0;
+  if (awaits_data && !plan.storage.decides_alone) config.auto_bootstrap = false;
   return plan;
 }
 

@@ -73,6 +73,18 @@ class Rejoining(ChangingTest):
         self.resync(3)
         self.check_one_tree((1, 2, 3), "/kept", "/later")
 
+    def test_nodes_that_resync_wait_for_data_and_take_that_of_a_restored_node(self):
+        e = self.begin_with_backups()
+        e.stop(1, 2, 3)
+        for node in 1, 2, 3:
+            self.resync(node)
+        wait_for_finding(self.file(1), "no-quorum", "no voter has data")
+        e.stop(1, 2)
+        e.wipe(1)
+        self.restore_into(e.data(1))
+        e.start(1, 2)
+        self.check_one_tree((1, 2, 3), "/kept")
+
     def test_an_empty_node_does_not_join_a_drill_that_calls_it(self):
         e = self.begin_with_backups()
         e.stop(1, 2, 3)

@@ -98,7 +98,7 @@ TEST_CASE("after a power failure in a restore into an empty directory, a node re
   CHECK(refusals != 0);
 }
 
-TEST_CASE("after a power failure in a resync, a node belongs to no ensemble, and knows that it has lost its data") {
+TEST_CASE("after a power failure in a resync, a node belongs to no ensemble, and has its old data aside") {
   const auto directory = one_of_three().directory;
   bool was_cut = true;
   for (std::uint64_t operation = 1; was_cut; ++operation) {
@@ -108,7 +108,7 @@ TEST_CASE("after a power failure in a resync, a node belongs to no ensemble, and
     seeded.d.medium().replace(directory / persistence::resync_file, "");
     was_cut = is_cut_off(seeded.d, operation, start_node);
     const auto opened = start_node(seeded.d);
-    REQUIRE((opened.lost && opened.log->state().last == 0));
+    REQUIRE((!opened.lost && opened.log->state().last == 0));
     REQUIRE(files_on(seeded.d).mark->empty());
     const auto aside = files_on(seeded.d, directory / "damaged");
     REQUIRE((aside.has_log && aside.has_checkpoint && *aside.mark == "old"));
