@@ -67,11 +67,11 @@ struct log_state {
   bool lost = false;              ///< what this node had acknowledged was damaged and set aside
   std::vector<zxid_t> damaged{};  ///< records behind the checkpoint that can't be read, but may be had from others
   bool is_new = false;            ///< this node has never belonged to an ensemble: it can't have forgotten anything
-  bool copied = false;  ///< its files are a copy, perhaps an older one (persistence/directory/older_copies.hpp)
+  bool copied = false;  ///< its files are a copy, perhaps an older one (persistence/directory/directory_state.hpp)
   std::vector<reach> reached{};                   ///< the last effects::reached that was kept
   std::vector<health::member_memory> memories{};  ///< the last effects::memories that was kept
   zxid_t origin =
-      0;  ///< where the log ended when the node first started among others (persistence/directory/origin.hpp)
+      0;  ///< where the log ended when the node first started among others (persistence/directory/small_files.hpp)
   zxid_t committed = 0;  ///< the log is committed at least up to this record (persistence/log/commit_point.hpp)
   epoch_chain epochs{};  ///< up to `committed`, as far as the log can be read
 };

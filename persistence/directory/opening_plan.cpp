@@ -52,7 +52,7 @@ opening_plan plan_opening(const directory_state& found, const storage_settings& 
   plan.reason_to_repair = request + ": the operator has asked for the data of the other nodes";
   // The node must be as free to join an ensemble as one with an empty directory.
   auto& names = plan.more_to_set_aside;
-  names.insert(names.end(), {new_node_file, mark_file, history_file, origin_file, archive_file, last_order_file});
+  names.insert(names.end(), {mark_file, history_file, origin_file, archive_file, last_order_file, new_node_file});
   if (!s.needs_stored_members) names.insert(names.end(), {fence_file, members_file});
   return plan;
 }
