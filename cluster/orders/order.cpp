@@ -62,7 +62,8 @@ bool conflicts(const position& one, const position& other) {
 
 bool node_state::has_carried_out(const order& given) const {
   if (restarting) return false;
-  if (done_ticket == given.ticket) return true;
+  // A follower that restarts before the others may have joined their old history again, which is about to end.
+  if (done_ticket == given.ticket) return given.what != verb::follow || data.mark == given.target.mark;
   // An empty node joins a new history by itself. It must not be emptied again while the bootstrap counts on it.
   const auto target = given.target.history.id;
   const bool has_joined = given.what == verb::follow && data.mark == given.target.mark &&

@@ -93,6 +93,7 @@ TEST_CASE_FIXTURE(ordered_node, "an order is neither carried out twice, nor atte
   pause_source();
   SUBCASE("carried out") {
     rules = gate({.done = follow}, now_ms);
+    state.data.mark = follow.target.mark;
     CHECK(refusal_of(follow).empty());
     CHECK_FALSE(rules.take_verdict());
   }
@@ -102,6 +103,14 @@ TEST_CASE_FIXTURE(ordered_node, "an order is neither carried out twice, nor atte
     CHECK(refuses(follow, "the disk is full"));
   }
   CHECK_FALSE(rules.accepted());
+}
+
+TEST_CASE_FIXTURE(ordered_node, "a follower that has joined the old history again follows once more") {
+  rules = gate({.done = follow}, now_ms);
+  state.serving = false;
+  state.data = {.mark = "old"};
+  CHECK(refusal_of(follow).empty());
+  CHECK(rules.accepted());
 }
 
 TEST_CASE_FIXTURE(ordered_node, "each verdict is reported once, and a survey is not") {
