@@ -87,15 +87,17 @@ std::shared_ptr<const disk::image> careless_operator::files_of_stranger(node_id 
 }
 
 void careless_operator::run_command(node_id self, bool is_stranger) {
-  using body = void (careless_operator::*)(running_command&);
-  static constexpr std::array<std::pair<const char*, body>, 6> commands{
-      {{"restore", &careless_operator::restore},
-       {"restore", &careless_operator::restore},
-       {"restore --into", &careless_operator::restore_into},
-       {"recover", &careless_operator::recover_running},
-       {"recover --in-place", &careless_operator::recover_stopped},
-       {"restore of release 0.5", &careless_operator::restore_without_guards}}};
-  const auto chosen = commands.at(chance_.draw(commands.size()));
+  using command_kind = std::pair<const char*, void (careless_operator::*)(running_command&)>;
+  const command_kind restoring{"restore", &careless_operator::restore};
+  const command_kind recovering{"recover", &careless_operator::recover_running};
+  const command_kind unguarded{"restore of release 0.5", &careless_operator::restore_without_guards};
+  const std::array commands{restoring, recovering, unguarded,
+                            command_kind{"restore --into", &careless_operator::restore_into},
+                            command_kind{"recover --in-place", &careless_operator::recover_stopped}};
+  // Chance alone would seldom meet the command that is most dangerous in the setting.
+  auto chosen = setting_ == setting::victim_cut_off ? recovering : restoring;
+  if (is_stranger) chosen = unguarded;
+  if (chance_.one_in(2)) chosen = commands.at(chance_.draw(commands.size()));
   runs_at_member_ = !is_stranger && serves(self);
   world_.trace([&] {
     return std::string("---- the careless operator runs ") + chosen.first + " with the file of " +
