@@ -1,0 +1,179 @@
+"""What happens to every application. The runner checks the work after each event. An event may return an outcome other than SURVIVED."""
+
+import contextlib
+import signal
+import subprocess
+import time
+
+from kazoo.exceptions import ConnectionLoss, KazooException, SystemZookeeperError
+
+import harness
+from application import GROUP, SESSION_TIMEOUT_MS, wait_for
+from mirror_nodes import MirrorNodes
+from servers import DISK_BYTES, close_and_keep_logs, superuser
+
+SURVIVED, RESTARTED, FAILED = "yes", "after a restart", "FAILED"
+# Long enough for the session of a killed process to expire, and for its successor to try to take over.
+OUTAGE_S = SESSION_TIMEOUT_MS / 1000 + 15
+# A failover takes little more than the session timeout.
+SABOTAGE_DEADLINE_S = 3 * SESSION_TIMEOUT_MS / 1000
+
+
+def _active(application):
+    return application.wait_for(application.active, "a process of the application is active")
+
+
+def _wait_for_successor(application, name):
+    application.wait_for(lambda: application.active() not in ("", None, name), f"another process takes over from {name}")
+
+
+def own_failover(application, work):
+    name = _active(application)
+    application.kill(name)
+    _wait_for_successor(application, name)
+    work.check()
+    application.start_again(name)
+
+
+def killed_leader(application, work):
+    servers = application.servers
+    leader = servers.wait_for_leader()
+    servers.kill(leader)
+    servers.wait_for_leader()
+    work.check()
+    servers.up(leader)
+
+
+def frozen_leader(application, work):
+    servers = application.servers
+    leader = servers.wait_for_leader()
+    servers.signal(signal.SIGSTOP, leader)
+    try:
+        servers.wait_for_leader()
+        work.check()
+    finally:
+        servers.signal(signal.SIGCONT, leader)
+    servers.up()
+
+
+def rolling_restart(application, work):
+    application.servers.rolling_restart()
+
+
+def _outage(application, work, full):
+    """The application must fail over while the servers refuse writes. Does it recover by itself once they have room?"""
+    name = _active(application)
+    with full:
+        application.kill(name)
+        time.sleep(OUTAGE_S)
+    if work.resumes():
+        _wait_for_successor(application, name)
+        application.start_again(name)
+        return SURVIVED
+    application.restart_all()
+    return RESTARTED
+
+
+@contextlib.contextmanager
+def _full_disks(servers):
+    """The disks fill until a write fails. Troupe refuses writes at the first step, and ZooKeeper exits at the second."""
+    def refuses(client):
+        try:
+            client.create_async("/probe-", bytes(100_000), ephemeral=True, sequence=True).get(timeout=10)
+        except (KazooException, client.handler.timeout_exception):
+            return True
+        return False
+
+    with superuser(servers.connect) as client:
+        for free_bytes in (100 << 20, 0):
+            servers.leave_free(free_bytes)
+            if any(time.sleep(1) or refuses(client) for _ in range(8)):
+                break
+        else:
+            raise AssertionError("the servers accept writes although their disks are full")
+    try:
+        yield
+    finally:
+        servers.leave_free(DISK_BYTES)
+        servers.up()  # as systemd would
+
+
+@contextlib.contextmanager
+def _full_memory(servers):
+    with superuser(servers.connect) as client:
+        client.create("/filler")
+        for size in (500_000, 10_000, 100):
+            with contextlib.suppress(ConnectionLoss, SystemZookeeperError):
+                for _ in range(10_000):
+                    client.create("/filler/", bytes(size), sequence=True)
+        try:
+            yield
+        finally:
+            client.retry(client.delete, "/filler", recursive=True)
+
+
+def full_disks(application, work):
+    return _outage(application, work, _full_disks(application.servers))
+
+
+def full_memory(application, work):
+    return _outage(application, work, _full_memory(application.servers))
+
+
+def _redirect(zookeeper, troupe):
+    """As a load balancer would, sends the application's new connections to Troupe."""
+    rules = "".join(f"meta skgid {GROUP} tcp dport {zookeeper.address(node)[1]} dnat to {troupe.host(node)}\n" for node in zookeeper.nodes)
+    subprocess.run(["nft", "-f", "-"], text=True, check=True,
+                   input="table ip migration {\nchain output {\ntype nat hook output priority -100;\n%s}\n}\n" % rules)
+
+
+def live_migration(application, work):
+    """The clients of ZooKeeper's followers move during the mirror, and those of its leader at the cut-over. No process restarts."""
+    zookeeper = application.servers
+    troupe = MirrorNodes(zookeeper.quorum_ports)
+    application.cleanup.callback(close_and_keep_logs, troupe, application.logs / "mirror")
+    troupe.start()
+    troupe.wait_until_ready()
+    _redirect(zookeeper, troupe)
+    for node in zookeeper.followers():
+        zookeeper.stop(node)
+        zookeeper.up(node)
+    work.check()
+    troupe.wait_until_ready()
+    troupe.migrate("verify", "--zookeeper=" + zookeeper.connect)
+    troupe.migrate("cutover", "--zookeeper=" + zookeeper.connect)
+    zookeeper.kill()
+    application.servers = troupe
+    work.check()
+    own_failover(application, work)
+
+
+def emptied_tree(application, work):
+    application.deadline_s = SABOTAGE_DEADLINE_S
+    with superuser(application.servers.connect) as client:
+        def is_empty():
+            for name in set(client.get_children("/")) - {"zookeeper"}:
+                try:
+                    client.delete("/" + name, recursive=True)
+                except KazooException:  # The application has added a child meanwhile.
+                    return False
+            return True
+
+        wait_for(is_empty, "the tree is empty", harness.PATIENCE_S)
+    own_failover(application, work)
+
+
+def stopped_servers(application, work):
+    application.deadline_s = SABOTAGE_DEADLINE_S
+    application.servers.kill()
+    own_failover(application, work)
+
+
+# The servers' CPU time and memory are measured over these.
+COMMON = {"own-failover": own_failover, "killed-leader": killed_leader, "frozen-leader": frozen_leader, "rolling-restart": rolling_restart}
+# ZooKeeper has no state of full memory from which it returns.
+FURTHER = {"zookeeper": {"full-disks": full_disks, "live-migration": live_migration},
+           "troupe": {"full-disks": full_disks, "full-memory": full_memory}}
+LIMITS = ("full-disks", "full-memory")
+# No application may survive both. They show that a scenario can fail.
+SABOTAGE = {"emptied-tree": emptied_tree, "stopped-servers": stopped_servers}

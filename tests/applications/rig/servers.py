@@ -1,0 +1,99 @@
+"""The harness's ensembles, with disks that can be filled and with a count of what their processes use."""
+
+import contextlib
+import functools
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+from kazoo.client import KazooClient
+
+import harness
+import packages
+import zoo_servers
+
+ZOOKEEPER_VERSION = "3.9.5"
+ZOO_CFG = "initLimit=20\npreAllocSize=1024\nmaxSessionTimeout=120000\nreconfigEnabled=true\nextendedTypesEnabled=true\n"
+MEMORY_MIB = 256
+DISK_BYTES = 2 << 30
+
+
+@functools.cache
+def zookeeper_classpath():
+    return packages.maven(f"org.apache.zookeeper:zookeeper:{ZOOKEEPER_VERSION}", "io.dropwizard.metrics:metrics-core:4.1.12.1",
+                          "org.xerial.snappy:snappy-java:1.1.10.5", "commons-cli:commons-cli:1.5.0", "org.slf4j:slf4j-simple:2.0.13",
+                          without=("ch.qos.logback:*",))
+
+
+def zookeeper_command(zoo_cfg, flags=()):
+    return [*zoo_servers.JAVA, f"-Xmx{MEMORY_MIB}m", "-Dorg.slf4j.simpleLogger.showDateTime=true", *flags,
+            "-cp", zookeeper_classpath(), "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(zoo_cfg)]
+
+
+@contextlib.contextmanager
+def superuser(connect):
+    client = KazooClient(connect, timeout=30, command_retry={"max_tries": 10}, auth_data=[("digest", zoo_servers.SUPERUSER)])
+    try:
+        client.start(harness.PATIENCE_S)
+        yield client
+    finally:
+        harness.close_client(client)
+
+
+def close_and_keep_logs(ensemble, prefix):
+    for node in ensemble.nodes:
+        with contextlib.suppress(FileNotFoundError):
+            shutil.copy(ensemble.path(node, "log"), f"{prefix}-{node}.log")
+    ensemble.close()
+
+
+class Measured(zoo_servers.ZooServers):
+    """Each data directory is a tmpfs, so the caller needs a mount namespace of its own."""
+
+    def __init__(self):
+        super().__init__(ZOO_CFG, memory_mib=MEMORY_MIB)
+        self._usage = {}
+        for node in self.nodes:
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "tmpfs", self.data(node)], check=True)
+        self.reset_configuration()
+
+    def leave_free(self, free_bytes):
+        for node in self.nodes:
+            size = shutil.disk_usage(self.data(node)).used + free_bytes
+            # A server may have written since, and a tmpfs cannot shrink below its content.
+            while subprocess.run(["mount", "-o", f"remount,size={size}", self.data(node)], capture_output=True).returncode != 0:
+                size += 4096
+                assert size < 2 * DISK_BYTES, f"cannot resize {self.data(node)}"
+
+    def has_ephemerals(self):
+        with superuser(self.connect) as client:
+            return any(stat.ephemeralOwner for _, stat in harness.tree_through(client).values())
+
+    def usage(self):
+        """The CPU seconds of all processes so far, and the highest resident memory of any of them in MiB."""
+        for pid in map(self.pid, filter(self.runs, self.nodes)):
+            ticks = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[11:13]
+            if peak := re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text()):
+                self._usage[pid] = (sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK"), int(peak[1]) // 1024)
+        return sum(cpu for cpu, _ in self._usage.values()), max((memory for _, memory in self._usage.values()), default=0)
+
+    def stop(self, *nodes, number=None):
+        self.usage()
+        super().stop(*nodes, number=number)
+
+    def close(self, failed=False):
+        self.kill()
+        for node in self.nodes:
+            subprocess.run(["umount", self.data(node)], check=True)
+        super().close(failed)
+
+
+class ZooKeeper(Measured):
+    def command(self, zoo_cfg):
+        return zookeeper_command(zoo_cfg, self.flags)
+
+
+class Troupe(Measured, zoo_servers.Troupe):
+    pass

@@ -1,0 +1,120 @@
+"""Runs the published test jars of other projects, unchanged, against a server process.
+
+Every test runs on Troupe. One that fails runs on ZooKeeper through the same shim, and if it passes there, twice more on Troupe, as
+Curator's own build repeats its tests. A test that still fails is a difference, and must be listed in differences.txt.
+"""
+
+import collections
+import concurrent.futures
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import zipfile
+
+import harness
+import packages
+import servers
+from application import JAVA, LOG4J
+
+JUNIT = ("org.junit.jupiter:junit-jupiter:5.14.2", "org.junit.platform:junit-platform-launcher:1.14.2")
+SHIM = ("shim/RunTests.java", "shim/ExternalServer.java")
+CURATOR_VERSION = "5.9.0"
+CLASSES_AT_ONCE = 4  # The tests mostly wait.
+CLASS_DEADLINE_S = 1800
+PASSED, FAILS_ON_BOTH, DIFFERS = "passed", "fail on both", "differ"
+# The subclasses of ClientBase that test a client against one server, and do not reach into the server's classes.
+ZOOKEEPER_CLASSES = """GetAllChildrenNumberTest GetEphemeralsTest RemoveWatchesCmdTest SaslAuthTest ZKUtilTest ZooKeeperTest
+test.ACLRootTest test.AsyncOpsTest test.AuthTest test.BufferSizeTest test.ChrootAsyncTest test.ChrootClientTest test.ChrootTest
+test.ClientRetryTest test.ClientTest test.CreateModeTest test.CreateTest test.DigestAuthDisabledTest test.DisconnectedWatcherTest
+test.FourLetterWordsTest test.GetChildren2Test test.MaxCnxnsTest test.MultiAsyncTransactionTest test.MultiOperationTest test.NullDataTest
+test.PersistentRecursiveWatcherTest test.PersistentWatcherACLTest test.PersistentWatcherTest test.SaslAuthFailDesignatedClientTest
+test.SaslAuthFailTest test.SaslAuthRequiredFailNoSASLTest test.SaslAuthRequiredFailWrongSASLTest test.SaslAuthRequiredTest
+test.SaslSuperUserTest test.SessionInvalidationTest test.SessionTimeoutTest test.StatTest test.SyncCallTest test.WatcherFuncTest
+test.WatcherTest""".split()
+
+
+def _curator():
+    jars = (f"org.apache.curator:curator-{name}:{CURATOR_VERSION}{kind}" for name in ("client", "framework", "recipes") for kind in ("", ":tests"))
+    libraries = packages.maven(*JUNIT, *jars, f"org.apache.curator:curator-test:{CURATOR_VERSION}", "org.assertj:assertj-core:3.23.1",
+                               "org.awaitility:awaitility:4.1.1", "org.apache.commons:commons-math:2.2", "org.mockito:mockito-core:4.9.0",
+                               "com.fasterxml.jackson.dataformat:jackson-dataformat-yaml:2.18.1", "org.slf4j:slf4j-reload4j:1.7.36")
+    files = (file for jar in libraries.split(":") if jar.endswith("-tests.jar") for file in zipfile.ZipFile(jar).namelist())
+    classes = [file.removesuffix(".class").replace("/", ".") for file in files if re.search(r"/(Test\w+|\w+Tests?)\.class$", file)]
+    return packages.javac(libraries, *SHIM, "shim/ZooKeeperServerEmbeddedAdapter.java"), sorted(classes)
+
+
+def _zookeeper():
+    libraries = packages.maven(*JUNIT, f"org.apache.zookeeper:zookeeper:{servers.ZOOKEEPER_VERSION}:tests", "org.hamcrest:hamcrest:2.2",
+                               "org.mockito:mockito-core:4.9.0", "junit:junit:4.13.2") + ":" + servers.zookeeper_classpath()
+    return (packages.javac(libraries, *SHIM, "shim/ExternalFactory.java", "shim/JMXEnv.java"),
+            ["org.apache.zookeeper." + name for name in ZOOKEEPER_CLASSES])
+
+
+SUITES = {"curator_tests": _curator, "zookeeper_tests": _zookeeper}
+FLAGS = {"curator_tests": [],
+         "zookeeper_tests": ["-Dzookeeper.serverCnxnFactory=shim.ExternalFactory", "-Dbuild.test.dir=.",
+                             "-Dzookeeper.DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU="]}
+
+
+def _short_name(test):
+    """CLASS.METHOD, for JUnit's unique id."""
+    return ".".join(re.findall(r"\[class:[\w.]*\.(\w+)", test) + re.findall(r"\[(?:method|test-template):(\w+)", test))
+
+
+def _failures(results):
+    return {test: message for test, (status, message) in results.items() if status == "FAILED"}
+
+
+class Suite:
+    def __init__(self, name):
+        self.name = name
+        self.classpath, self.classes = SUITES[name]()
+        self.logs = packages.ROOT / "logs" / name
+        self.commands = {"troupe": [os.path.abspath(harness.EXECUTABLE), "node", "--zoo-cfg={}", "--set=ballast=false"],
+                         "zookeeper": servers.zookeeper_command("{}")}
+
+    def run_tests(self, server, tests):
+        """Status and message by test. The namespaces keep the servers on loopback, and end them with the JVM."""
+        log_name = self.logs / f"{_short_name(tests[0]).split('.')[0]}-{server}.log"
+        with tempfile.TemporaryDirectory(prefix="suite-") as directory, open(log_name, "ab") as log:
+            pathlib.Path(directory, "log4j.properties").write_text(LOG4J)
+            subprocess.run(["timeout", "--signal=KILL", str(CLASS_DEADLINE_S), "unshare", "--net", "--pid", "--mount-proc", "--kill-child",
+                            "sh", "-c", 'ip link set lo up && "$@"', "-", *JAVA, "-ea", "-Xmx512m", f"-Djava.io.tmpdir={directory}",
+                            "-Djunit.jupiter.execution.timeout.default=240s", *FLAGS[self.name], "shim.RunTests", "results", *tests],
+                           cwd=directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=True,
+                           env=dict(os.environ, CLASSPATH=f".:{self.classpath}", SERVER_COMMAND="\n".join(self.commands[server])))
+            lines = (line.split("\t") for line in pathlib.Path(directory, "results").read_text().splitlines())
+        return {test: (status, message) for status, test, message in lines if status != "ABORTED"}
+
+    def run_class(self, name):
+        """The verdict by test."""
+        whole = f"[engine:junit-jupiter]/[class:{name}]"
+        try:
+            results = self.run_tests("troupe", [whole])
+            failed = _failures(results)
+            on_both = _failures(self.run_tests("zookeeper", list(failed))) if failed else {}
+            different = {test: message for test, message in failed.items() if test not in on_both}
+            for _ in range(2):
+                different = different and _failures(self.run_tests("troupe", list(different)))
+        except subprocess.CalledProcessError as error:
+            results = different = failed = {whole: f"the JVM has ended with code {error.returncode}"}
+            on_both = {}
+        verdicts = {test: DIFFERS if test in different else FAILS_ON_BOTH if test in on_both else PASSED for test in results}
+        lines = [f"    {_short_name(test)}: {verdicts[test].replace(PASSED, 'passed when repeated')}: {failed[test][:200]}" for test in failed]
+        print("\n".join([f"{name}: {dict(collections.Counter(verdicts.values()))}", *lines]), flush=True)
+        return verdicts
+
+    def run(self, pattern):
+        """A row of the table."""
+        shutil.rmtree(self.logs, ignore_errors=True)
+        self.logs.mkdir(parents=True)
+        with concurrent.futures.ThreadPoolExecutor(CLASSES_AT_ONCE) as pool:
+            classes = pool.map(self.run_class, filter(re.compile(pattern).search, self.classes))
+            verdicts = {test: verdict for one in classes for test, verdict in one.items()}
+        listed = re.findall(r"(?m)^[\w.]+", (packages.SOURCES.parent / "differences.txt").read_text())
+        unlisted = sorted({_short_name(test) for test, verdict in verdicts.items() if verdict == DIFFERS} - set(listed))
+        counts = collections.Counter(verdicts.values())
+        return {"suite": self.name, **{verdict: counts[verdict] for verdict in (PASSED, FAILS_ON_BOTH, DIFFERS)}, "not listed": " ".join(unlisted)}

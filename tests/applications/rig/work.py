@@ -1,0 +1,57 @@
+"""The numbered work that an application does in the background, through all events."""
+
+import itertools
+import threading
+
+from application import Failure
+
+PAUSE_S = 3
+
+
+class Work:
+    def __init__(self, application):
+        self.acknowledged = []
+        self._application = application
+        self._started = 0
+        self._last_error = None
+        self._stopped = threading.Event()
+        threading.Thread(target=self._write, daemon=True).start()
+
+    def _write(self):
+        for self._started in itertools.count(1):
+            try:
+                self._application.write(self._started)
+                self.acknowledged.append(self._started)
+            except Exception as error:  # Any write may fail during an event.
+                self._last_error = error
+            if self._stopped.wait(PAUSE_S):
+                return
+
+    def stop(self):
+        self._stopped.set()
+
+    def check(self):
+        """Two pieces of work that begin from now on succeed, and the application has all that it ever acknowledged."""
+        started = self._started
+
+        def has_progressed():
+            assert sum(number > started for number in self.acknowledged) >= 2, repr(self._last_error)
+            return True
+
+        self._application.wait_for(has_progressed, "the application works")
+        expected = set(self.acknowledged)
+
+        def has_all():
+            missing = expected - set(self._application.read())
+            assert not missing, f"the application lacks {sorted(missing)}"
+            return True
+
+        self._application.wait_for(has_all, "the application has all acknowledged work")
+
+    def resumes(self):
+        try:
+            self.check()
+        except Failure as failure:
+            print(f"    {failure}", flush=True)
+            return False
+        return True
