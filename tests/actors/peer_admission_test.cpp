@@ -102,7 +102,7 @@ struct empty_node {
   }
   std::string be_called_by(const peer::options& caller) {
     peer::handshake ours;
-    if (rules.on_hello(ours, peer::make_hello(caller, 1), 0).error.empty()) rules.joins(ours);
+    if (rules.on_hello(ours, peer::make_hello(caller, 1, known_level), 0).error.empty()) rules.joins(ours);
     return rules.settings().mark;
   }
 
