@@ -63,7 +63,7 @@ TEST_CASE("an isolated child leads its own process group or session") {
 }
 
 TEST_CASE("a missing program is an error that names the program") {
-  const spawn_options options{.program = "/nonexistent", .arguments = {"nonexistent"}};
-  CHECK_THROWS_WITH_AS(spawn_process(options), "cannot start /nonexistent: No such file or directory",
+  const spawn_options options{.program = "/nonexistent/program", .arguments = {"nonexistent"}};
+  CHECK_THROWS_WITH_AS(spawn_process(options), "cannot start /nonexistent/program: No such file or directory",
                        std::system_error);
 }
