@@ -133,7 +133,7 @@ class MissingMounts(ScheduledBackups):
         place = f"--dir={self.ensemble.directory}"
         for node in 2, 3:
             wait_for_finding(place, "backup-unreachable", node=node)
-        self.assertNotEqual(harness.run("status", "--strict", place)[0], 0)
+        self.wait_until("the findings fail a strict status", lambda: harness.run("status", "--strict", place)[0] != 0)
         mount.symlink_to(self.repository)
         self.wait_for_metric("backup_healthy", (1, 2, 3), equal=1)
 
