@@ -189,7 +189,7 @@ endif()
 if(TARGET troupe)
   troupe_python_test(ensemble upgrade/former_data.py)
   troupe_python_test(conformance conformance/referee.py --sequences=500)
-  set_tests_properties(conformance/referee PROPERTIES SKIP_RETURN_CODE 77 COST 50)  # no java, no zookeeper
+  set_tests_properties(conformance/referee PROPERTIES SKIP_RETURN_CODE 77 COST 50 TIMEOUT 1200)  # no java, no zookeeper
   troupe_python_test(conformance conformance/admin_fields.py)
   set_tests_properties(conformance/admin_fields PROPERTIES SKIP_RETURN_CODE 77)
 endif()
