@@ -17,6 +17,9 @@ struct shaken;
 namespace mirror {
 class tail_answers;
 }
+namespace status {
+struct ensemble_status;
+}
 namespace gateway {
 struct start;
 struct adopted;
@@ -62,11 +65,13 @@ using gateway_inbox =
     io::inbox<delivery_batch, msg::dealt_deliveries, msg::role, msg::throttled, msg::free_memory, gateway::reloaded,
               gateway::adopted, gateway::departed, io::listener, msg::report, gateway::start, msg::tick>;
 
-using links_inbox = io::inbox<msg::peer_send, msg::drop_link, msg::ensemble_level, msg::members, msg::role,
-                              msg::has_data, io::resolved, io::listener, msg::client_address, tls::shaken, msg::tick>;
+using links_inbox =
+    io::inbox<msg::peer_send, msg::drop_link, msg::ensemble_level, msg::members, msg::role, msg::has_data, io::resolved,
+              io::listener, msg::client_address, tls::shaken, status::ensemble_status, msg::tick>;
 
-using mirror_inbox = io::inbox<msg::forwards, msg::durable, msg::log_read_done, msg::installed, msg::tree_sums,
-                               msg::touched, msg::ensemble_exists, msg::peer_frames, commit::mirror_order, msg::tick>;
+using mirror_inbox =
+    io::inbox<msg::forwards, msg::durable, msg::log_read_done, msg::installed, msg::tree_sums, msg::touched,
+              msg::ensemble_exists, msg::peer_frames, commit::mirror_order, status::ensemble_status, msg::tick>;
 
 using supervisor_inbox =
     io::inbox<msg::fatal, msg::members, msg::shut_down, msg::actors_stopped, msg::handed_over, msg::role>;

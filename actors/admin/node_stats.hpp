@@ -1,6 +1,6 @@
 #pragma once
 /// All statistics of a node, for the code that shows them. Readers may see two numbers a moment apart. No decision may depend on them:
-/// tests/structure/isolation.py keeps them from the core actors.
+/// tests/structure/isolation.py keeps them from the actors that decide.
 
 #include <cstdint>
 #include <deque>

@@ -112,6 +112,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
           dispatch();
         },
         [this](boxed<commit::mirror_order>& m) { on_order(*m); },
+        [this](boxed<status::ensemble_status>& now) { ensemble_ = std::move(*now); },
         [this](boxed<msg::tick>&) {
           collect_conversion();
           machine_.tick(now_ms(), effects_);
@@ -154,8 +155,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
     auto answer = order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
                         : mirror::answer{"the request is malformed, or comes from a later release", machine_.status()};
     dispatch();
-    if (const auto known = stats_.status.get(); known && now_ms() >= measured_ms_)
-      answer.status.condition = mirror::condition_of(*known, answer.status);
+    if (now_ms() >= measured_ms_) answer.status.condition = mirror::condition_of(ensemble_, answer.status);
     if (answer.status.condition) answer.status.condition->enforced_schemes = config_.enforced_schemes;
     to_.commit.send(commit::mirror_order{received.conn, false, mirror::encode(answer)});
   }
@@ -213,13 +213,12 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
   void publish_status() {
     const auto now = machine_.status();
     if (owns_log_) stats_.last_logged = now.last_zxid;
-    auto& stats = stats_.mirror;
-    stats.active = owns_log_;
-    stats.in_sync = now.lag_ms >= 0;
-    stats.lag_ms = std::max<std::int64_t>(now.lag_ms, 0);
-    stats.in_doubt = now.phase == mirror::phase::in_doubt;
-    stats.digest_differs = owns_log_ && now.digest == mirror::digest_check::differs;
-    stats.zookeeper_is_back = now.zookeeper_is_back;
+    stats_.mirror.active = owns_log_;
+    stats_.mirror.in_sync = now.lag_ms >= 0;
+    stats_.mirror.lag_ms = std::max<std::int64_t>(now.lag_ms, 0);
+    stats_.mirror.in_doubt = now.phase == mirror::phase::in_doubt;
+    stats_.mirror.digest_differs = owns_log_ && now.digest == mirror::digest_check::differs;
+    stats_.mirror.zookeeper_is_back = now.zookeeper_is_back;
   }
 
   io::io_thread& loop_;
@@ -232,6 +231,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
   mirror::effects effects_;
   zookeeper_socket socket_;
   std::future<mirror::converted_snapshot> conversion_;
+  status::ensemble_status ensemble_;
   std::int64_t measured_ms_ = 0;
   bool owns_log_;
   zxid_t commit_point_;         ///< the last one that was recorded

@@ -193,9 +193,9 @@ class node_process {
     if (!restarts_for_command_.exchange(true)) all_.supervisor.send(msg::shut_down{"recovery or restore"});
   }
 
-  std::string on_command(std::string_view order, const std::string& from, const peer::options& links) {
-    const auto state =
-        gate_.on_order(orders::decode_order(order), observed_state(stats_.status, links), env_.monotonic_ms());
+  std::string on_command(std::string_view order, const std::string& from, const peer::options& links,
+                         const status::ensemble_view& view) {
+    const auto state = gate_.on_order(orders::decode_order(order), observed_state(view, links), env_.monotonic_ms());
     if (const auto verdict = gate_.take_verdict()) report_order(*verdict, from, audit_.get());
     if (gate_.accepted()) restart_for_command();
     return encode(state);
@@ -277,7 +277,7 @@ class node_process {
     });
     peer::peer_links::connect(all.links, {all.supervisor, all.election, all.broadcast, all.commit, all.resources,
                                           all.backup, all.mirror, all.status, resolver_});
-    status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer});
+    status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer, {all.links, all.mirror}});
     kerberos_actor::connect(all.kerberos, {all.supervisor, all.commit});
     mirror_base::connect(all.mirror, {all.supervisor, all.commit, all.broadcast, all.tracker, all.log_writer,
                                       all.checkpointer, all.links, all.role_listeners()});

@@ -10,7 +10,6 @@
 #include "actors/backup/archive_file.hpp"
 #include "base/clock.hpp"
 #include "base/resident_memory.hpp"
-#include "cluster/status/ensemble_status.hpp"
 #include "persistence/backup/operations/local_directories.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
 #include "persistence/directory/pause.hpp"
@@ -85,12 +84,11 @@ void attempt_stored_order(const node_config& file, orders::past_orders& past) tr
 
 }  // namespace
 
-orders::node_state observed_state(const status_board& board, const peer::options& links) {
-  const auto shown = board.get();
-  const auto* own = shown ? shown->view.report_of(links.self) : nullptr;
+orders::node_state observed_state(const status::ensemble_view& view, const peer::options& links) {
+  const auto* own = view.report_of(links.self);
   orders::node_state state{.id = links.self, .ensemble = links.ensemble, .restarting = own == nullptr};
   if (own == nullptr) return state;
-  state.members = shown->view.members;
+  state.members = view.members;
   state.serving = own->has_leader() || own->role == status::node_role::mirror;
   // The first write of an ensemble is its founding record.
   const auto& identity = state.members.identity;

@@ -6,16 +6,16 @@
 #include <optional>
 #include <thread>
 
-#include "actors/admin/status_board.hpp"
 #include "actors/audit/audit_trail.hpp"
 #include "actors/config/configuration.hpp"
 #include "actors/peer/options.hpp"
 #include "cluster/orders/gate.hpp"
+#include "cluster/status/ensemble_status.hpp"
 
 namespace troupe::actors {
 
 /// The state for orders::gate.
-orders::node_state observed_state(const status_board&, const peer::options&);
+orders::node_state observed_state(const status::ensemble_view&, const peer::options&);
 
 /// Writes the verdict to the audit log, which may be null, and a refusal also to the server log. `from` is the command's address.
 void report_order(const orders::verdict&, const std::string& from, audit::trail*);

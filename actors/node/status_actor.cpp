@@ -271,6 +271,7 @@ void status_actor::publish() {
   auto effects = tracker_.update(*local_, env_.monotonic_ms(), wall_ms);
   for (const auto& notice : effects.log) log_notice(notice, wall_ms);
   if (local_->own.leads()) pass_on_files(effects.status.view);
+  send_to_all(to_.listeners, effects.status);
   stats_.status.set(std::make_shared<const status::ensemble_status>(std::move(effects.status)));
 }
 

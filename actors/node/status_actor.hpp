@@ -2,7 +2,7 @@
 /// The status actor: owns this node's view of the whole ensemble, in one status::tracker (cluster/status/README.md).
 ///
 /// It exits with the node.
-/// It publishes the view and the findings in node_stats::status, and logs the findings that last.
+/// It publishes the view and the findings in node_stats::status for display, sends them to its listeners, and logs the findings that last.
 /// On the leader, it passes edited configuration files on to the commit actor.
 
 #include <filesystem>
@@ -33,6 +33,7 @@ struct status_recipients {
   links_inbox links;
   commit_inbox commit;
   log_writer_inbox log_writer;
+  std::vector<io::inbox<status::ensemble_status>> listeners{};
 };
 
 class status_actor : public isolated_actor<status_inbox, status_recipients> {

@@ -7,13 +7,15 @@
 #include <vector>
 
 #include "actors/peer/peer_rules.hpp"
+#include "cluster/status/ensemble_status.hpp"
 
 namespace troupe::peer {
 
 inline constexpr std::size_t max_command_frame = std::size_t{128} << 10;
 
 /// Takes an encoded order, and returns the node's encoded state. Throws std::runtime_error if the order is malformed.
-using command_handler = std::function<std::string(std::string_view order, const std::string& from, const options&)>;
+using command_handler = std::function<std::string(std::string_view order, const std::string& from, const options&,
+                                                  const status::ensemble_view&)>;
 
 struct command_denied : std::runtime_error {
   using runtime_error::runtime_error;

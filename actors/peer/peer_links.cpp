@@ -55,6 +55,7 @@ caf::behavior peer_links::make_behavior() {
         loop_.watch(listener_.fd.get(), EPOLLIN, this);
       },
       [this](boxed<msg::client_address>& m) { rules_.on_client_address(m->where); },
+      [this](boxed<status::ensemble_status>& now) { view_ = std::move(now->view); },
       [this](boxed<tls::shaken>& s) { on_shaken(*s); });
 }
 

@@ -108,6 +108,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   link_stats& stats_;
   event_log events_;
   command_handler on_command_;
+  status::ensemble_view view_;  ///< for the answers to commands
   problem_log problems_;
   actors::memory_reporter output_memory_{&health::memory_use::buffers};
   inbox self_;  ///< keeps the actor alive while the loop points at it

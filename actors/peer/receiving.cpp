@@ -100,7 +100,8 @@ bool peer_links::continue_command(link& l, const shared_bytes& body) try {
   if (!on_command_) throw std::runtime_error("this node takes no orders");
   if (l.command) {
     require_member_certificate(options_, l.greeting);
-    l.out.push(kind::command, l.command->seal(on_command_(l.command->open(body), l.greeting.peer_address, options_)));
+    l.out.push(kind::command,
+               l.command->seal(on_command_(l.command->open(body), l.greeting.peer_address, options_, view_)));
     l.command_answered = true;
   } else {
     l.command = std::make_unique<command_exchange>(exchange_of_node(options_));

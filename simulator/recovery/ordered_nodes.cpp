@@ -16,7 +16,9 @@ backup::node_channel::answer ordered_nodes::ask(const orders::order& given) {
     own.past.done = backup::locate_last_order(small_storage(n.id).directory, n.on_disk.medium());
     own.gate.emplace(std::exchange(own.past, {}), world_.now_ms());
   }
-  const auto observed = actors::observed_state(n.stats->status, n.port->rules().settings());
+  const auto shown = n.stats->status.get();
+  const auto observed =
+      actors::observed_state(shown ? shown->view : status::ensemble_view{}, n.port->rules().settings());
   const auto state = own.gate->on_order(orders::decode_order(encode(given)), observed, world_.now_ms());
   if (own.gate->accepted() && !std::exchange(own.stored, own.gate->accepted())) on_accepted(observed);
   return {orders::decode_state(encode(state))};

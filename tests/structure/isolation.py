@@ -20,13 +20,18 @@ ACTORS = {
     "actors/core/checkpointer": "checkpointer_stats",
     "actors/peer/": "link_stats",
 }
+# Code outside the core that decides. It may know the configuration and all statistics, but only writes the statistics.
+DECIDERS = ("actors/mirror/mirror_actor", "actors/node/order_desk")
+# The only code that may touch the published status. Whoever decides on it is a listener of the status actor.
+SHOWS_STATUS = ("actors/admin/", "actors/http/", "actors/node/status_actor")
 SHARED = ("actors/admin/node_stats.hpp", "actors/config/", "actors/node/")
 # What a constructor may take by reference or pointer, beside its statistics. The constant ones are copied, or have no actor's state.
 REFERENCES = {"caf::actor_config&", "caf::execution_unit*", "io::io_thread*", "const environment&", "const zab::election_settings&",
               "const zab::log_state&"}
 # The only uses of statistics: a statement that writes one, storing the reference, and passing it to code that only writes.
-WRITE = re.compile(r"^\s*(?:(?:if|for) \(.*?\) |else )?(?:(?:\+\+|--)stats_\.\w+;|stats_\.\w+(?: [+-]?=\s|\.(?:add|set)\w*\())|"
-                   r"_stats& stats_?(?=[,;)])|\bstats_\((?=stats\))|(?<=stats_\()stats|\bmeter_\(stats|admin::publish_\w+\(stats_", re.M)
+WRITE = re.compile(r"^\s*(?:(?:if|for) \(.*?\) |else )?(?:(?:\+\+|--)stats_\.\w+;|stats_(?:\.\w+)+(?: [+-]?=\s|\.(?:add|set)\w*\())|"
+                   r"_stats& stats_?(?=[,;)])|\bstats_\((?=stats\))|(?<=stats_\()stats|\bmeter_\(stats|admin::publish_\w+\(stats_|"
+                   r"spawn<\w+>\(.*\bstats(?=,)", re.M)
 SHARING = r"reference_wrapper|shared_ptr<(?!const extension::request_types)|weak_ptr|function<(?!void)"
 # The meter turns messages into statistics. Its functions return nothing.
 METER = "actors/core/broadcast_meter.cpp"
@@ -61,6 +66,17 @@ def reachable(sources, name):
     return found
 
 
+def reads_statistics(code):
+    return len(re.findall(r"\bstats_?\b", code)) != len(WRITE.findall(code))
+
+
+def decides_on_statistics(name, text):
+    code = code_of(text)
+    if not name.startswith(SHOWS_STATUS) and re.search(r"\bstatus_board\b|\bstats_?(\.|->)status\b", code):
+        return True
+    return name.startswith(DECIDERS) and reads_statistics(code)
+
+
 def errors_in(sources, name):
     actor, code = owner_of(name), code_of(sources[name])
     stats = ACTORS.get(actor)
@@ -73,7 +89,7 @@ def errors_in(sources, name):
             yield f"includes {header}, which has a global variable"
     for other in sorted(set(re.findall(r"\b\w+_stats\b(?!\()", code)) - {stats}):
         yield f"uses {other}, which belongs to another actor"
-    if name != METER and len(re.findall(r"\bstats_?\b", code)) != len(WRITE.findall(code)):
+    if name != METER and reads_statistics(code):
         yield "reads statistics; keep the value in the actor, and only write it to stats_"
     for parameters in re.findall(r"\((caf::actor_config&(?:[^()]|\([^()]*\))*)\)", code):
         for one in re.findall(r"\w[^,]*[&*]|" + SHARING, parameters):
@@ -111,6 +127,11 @@ def main():
     wrong += [f"{name}: `{field}` may refer to another actor's state; send a value" for name in COMMON for field in shared_fields_in(sources[name])]
     wrong += [f"this test overlooks: {field}" for field in ("const tree::database* tree = nullptr;", "std::shared_ptr<int> level;", "mutable int level{0};")
               if not shared_fields_in("  " + field)]
+    wrong += [f"{name}: decides on statistics; send it a message" for name, text in sources.items() if decides_on_statistics(name, text)]
+    wrong += [f"{name}: no such file" for name in DECIDERS if name + ".cpp" not in sources]
+    for name, breach in (DECIDERS[0], "  if (stats_.mirror.active) return;"), ("actors/node/node", "  decide(stats_.status);"):
+        if not decides_on_statistics(name, breach):
+            wrong.append(f"this test overlooks: {breach}")
     sample = "actors/core/broadcast_actor.cpp"
     for breach in BREACHES:
         if not any(errors_in(sources | {sample: f"{sources[sample]}\n{breach}\n"}, sample)):
