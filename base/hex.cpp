@@ -4,6 +4,8 @@
 #include <array>
 #include <charconv>
 
+#include "base/text.hpp"
+
 namespace troupe {
 
 std::string to_hex(std::int64_t number) { return "0x" + to_hex_digits(static_cast<std::uint64_t>(number)); }
@@ -29,13 +31,7 @@ std::optional<std::int64_t> parse_hex(std::string_view text) {
   return static_cast<std::int64_t>(*number);
 }
 
-std::optional<std::uint64_t> parse_hex_digits(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, number, 16);
-  if (error != std::errc{} || stop != end) return std::nullopt;
-  return number;
-}
+std::optional<std::uint64_t> parse_hex_digits(std::string_view text) { return parse_integer<std::uint64_t>(text, 16); }
 
 std::optional<std::string> hex_to_bytes(std::string_view text) {
   if (text.size() % 2 != 0) return std::nullopt;

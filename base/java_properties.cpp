@@ -3,12 +3,12 @@
 #include <kj/encoding.h>
 
 #include <cctype>
-#include <charconv>
 #include <cstdlib>
 #include <sstream>
 
 #include "base/hex.hpp"
 #include "base/plain_text.hpp"
+#include "base/text.hpp"
 
 namespace troupe {
 namespace {
@@ -141,12 +141,8 @@ std::vector<java_property> java_properties(std::string_view text) {
 
 std::optional<std::int64_t> parse_java_number(const std::string& text) {
   const bool is_hexadecimal = text.starts_with("0x") || text.starts_with("0X");
-  const int prefix_size = is_hexadecimal ? 2 : text.starts_with('+') ? 1 : 0;
-  std::int64_t result = 0;
-  const char* end = text.data() + text.size();
-  const auto [rest, failed] = std::from_chars(text.data() + prefix_size, end, result, is_hexadecimal ? 16 : 10);
-  if (failed != std::errc{} || rest != end) return std::nullopt;
-  return result;
+  const std::size_t prefix_size = is_hexadecimal ? 2 : text.starts_with('+') ? 1 : 0;
+  return parse_integer<std::int64_t>(text.substr(prefix_size), is_hexadecimal ? 16 : 10);
 }
 
 java_property split_definition(const std::string& definition) {

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <cmath>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -12,6 +11,7 @@
 
 #include "base/nesting.hpp"
 #include "base/printable.hpp"
+#include "base/text.hpp"
 #include "cluster/commit/operation_table.hpp"
 
 namespace troupe::admin {
@@ -250,13 +250,10 @@ json run_last_snapshot(const command_input& in) {
 }
 
 json run_set_trace_mask(const command_input& in) {
-  std::int64_t mask = 0;
-  const char* end = in.argument.data() + in.argument.size();
-  const auto parsed = std::from_chars(in.argument.data(), end, mask);
-  if (parsed.ec != std::errc{} || parsed.ptr != end)
-    return {{"error", "setTraceMask requires long traceMask argument"}};
-  in.set_trace_mask(mask);
-  return {{"tracemask", mask}};
+  const auto mask = parse_integer<std::int64_t>(in.argument);
+  if (!mask) return {{"error", "setTraceMask requires long traceMask argument"}};
+  in.set_trace_mask(*mask);
+  return {{"tracemask", *mask}};
 }
 
 json run_shed_connections(const command_input& in) {

@@ -1,12 +1,12 @@
 #include "actors/config/memory_limit.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <fstream>
 #include <optional>
 
 #include "base/cgroup.hpp"
+#include "base/text.hpp"
 
 namespace troupe {
 namespace {
@@ -18,10 +18,7 @@ std::optional<std::size_t> number_in(const fs::path& file) {
   std::ifstream in(file);
   std::string word;
   in >> word;
-  std::size_t result = 0;
-  const auto [rest, failed] = std::from_chars(word.data(), word.data() + word.size(), result);
-  if (failed != std::errc{} || word.empty()) return std::nullopt;
-  return result;
+  return parse_integer<std::size_t>(word);
 }
 
 std::size_t memory_of_machine(const fs::path& root) {

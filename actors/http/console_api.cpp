@@ -3,7 +3,6 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <string_view>
@@ -21,6 +20,7 @@
 #include "base/hex.hpp"
 #include "base/nesting.hpp"
 #include "base/printable.hpp"
+#include "base/text.hpp"
 #include "cluster/commit/connection.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -81,12 +81,6 @@ console_answer refusal(zk::err error, const std::string& path) {
     default:
       return failure(502, fmt::format("the node refused the request with error {}", static_cast<std::int32_t>(error)));
   }
-}
-
-std::int64_t number_of(const std::string& text, std::int64_t otherwise) {
-  std::int64_t number = 0;
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return failed == std::errc{} && end == text.data() + text.size() ? number : otherwise;
 }
 
 /// 64-bit numbers are text: a browser would round them.
@@ -208,7 +202,8 @@ std::optional<console_answer> console_api::read(const console_request& request, 
 /// prefix too, and the answer says `beginning`.
 console_answer console_api::children(const console_request& request) {
   const auto path = request.parameter("path"), containing = request.parameter("containing");
-  const auto limit = std::clamp<std::int64_t>(number_of(request.parameter("limit"), 100), 1, most_children);
+  const auto limit =
+      std::clamp<std::int64_t>(parse_integer<std::int64_t>(request.parameter("limit")).value_or(100), 1, most_children);
   const auto after = request.parameter("after");
   console_answer answer;
   sessions_->with(request.who, [&](own_client& client) {
@@ -368,7 +363,8 @@ std::optional<console_answer> console_api::change(const console_request& request
   const auto path = request.parameter("path");
   // What is no version must not pass for any version.
   const auto seen = request.parameter("version");
-  const auto number = seen.empty() ? any_version : number_of(seen, std::numeric_limits<std::int64_t>::max());
+  const auto number =
+      seen.empty() ? any_version : parse_integer<std::int64_t>(seen).value_or(std::numeric_limits<std::int64_t>::max());
   if (!std::in_range<std::int32_t>(number)) return failure(400, "the version must be a number, not '" + seen + "'");
   const auto version = static_cast<std::int32_t>(number);
   const auto write = [&]<class Value>(const zkclient::typed_request<Value>& wanted) {

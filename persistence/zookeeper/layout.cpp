@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <charconv>
 
+#include "base/text.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::zookeeper {
@@ -44,10 +45,8 @@ std::optional<std::int64_t> number_in(const fs::path& file) {
   const auto fd = persistence::open_file(file, O_RDONLY, true);
   if (!fd) return {};
   const auto text = persistence::read_at(fd, file, 32, 0);
-  std::int64_t number = 0;
-  const auto* end = text.data() + std::min(text.find_first_of(" \t\r\n"), text.size());
-  const auto parsed = std::from_chars(text.data(), end, number);
-  if (parsed.ec != std::errc() || parsed.ptr != end)
+  const auto number = parse_integer<std::int64_t>(text.substr(0, text.find_first_of(" \t\r\n")));
+  if (!number)
     throw storage_error(file.string() +
                         ": does not contain a number; copy it again, or take the files of another server");
   return number;

@@ -5,7 +5,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <iostream>
 #include <map>
@@ -90,12 +89,11 @@ void take_setting(const std::string& setting, ensemble_plan& plan) {
     return;
   }
   // Each node has its own here too, but one number says what is meant.
-  int port = 0;
-  const auto [rest, failed] = std::from_chars(value.data(), value.data() + value.size(), port);
-  if (failed != std::errc{} || rest != value.data() + value.size() || port < 0 || port > 65535) {
+  const auto port = parse_integer<std::uint16_t>(value);
+  if (!port) {
     throw usage_error("--set=" + setting + ": '" + key + "' must be a whole number from 0 to 65535");
   }
-  (key == "actor-port" ? plan.actor_base_port : plan.http_base_port) = port;
+  (key == "actor-port" ? plan.actor_base_port : plan.http_base_port) = *port;
 }
 
 /// All ports of the next try, those that were chosen too.
