@@ -66,7 +66,7 @@ backup::saved_record read_archive_file(const std::filesystem::path& data_dir) {
 }
 
 void write_archive_file(const std::filesystem::path& data_dir, backup::saved_record saved) {
-  saved.timeline = *persistence::read_directory(data_dir).mark;
+  saved.timeline = persistence::read_directory(data_dir).mark->text();
   saved.place = place_of(data_dir);
   const auto message = backup::encode(saved);
   persistence::system_medium().replace(data_dir / persistence::archive_file,

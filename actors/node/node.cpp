@@ -40,7 +40,6 @@
 #include "actors/node/supervisor.hpp"
 #include "actors/node/system_environment.hpp"
 #include "actors/peer/peer_links.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe {
@@ -376,7 +375,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
   // The repository belongs to the ensemble that has fenced the node.
   if (config.fenced_by != 0) config.backup = {};
-  if (config.backup.on() && backup::is_drill(data.links.mark)) {
+  if (config.backup.on() && zab::restore_id(data.links.mark).drill) {
     spdlog::warn("this node belongs to a restore drill (restore --drill), so the key `backup` is ignored");
     config.backup = {};
   }

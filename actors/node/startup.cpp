@@ -84,7 +84,7 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   history.committed(opened.database->zxid());
   o.instance = opened.instance;
   const auto found = persistence::read_directory(c.data_dir, on);
-  o.mark = *found.mark;
+  o.mark = found.mark->text();
   o.fresh = opened.database->zxid() == 0 && opened.log->state().last == 0;
   try {
     o.history = found.history_of(history.kept(), opened.committed);

@@ -72,7 +72,7 @@ status::deployment detect_deployment(const node_config& config, const start_flag
   status::deployment found;
   found.config_file = file.string();
   found.is_zoo_cfg = flags.is_zoo_cfg;
-  found.is_drill = persistence::read_directory(config.data_dir).is_drill();
+  found.is_drill = persistence::read_directory(config.data_dir).mark->drill;
   found.data_dir = config.data_dir.string();
   found.pid = static_cast<std::uint32_t>(::getpid());
   found.issued_certificates = issued_certificates(config);

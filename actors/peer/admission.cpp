@@ -1,14 +1,11 @@
 #include "actors/peer/admission.hpp"
 
-#include "cluster/backup/drill_mark.hpp"
-
 namespace troupe::peer {
 
 namespace {
 
 bool supersedes(const faction& later, std::uint64_t earlier_id) {
-  return later.has_served && !later.mark.empty() && !backup::is_drill(later.mark) &&
-         later.history.descends_from(earlier_id);
+  return later.has_served && !later.mark.empty() && !later.mark.drill && later.history.descends_from(earlier_id);
 }
 
 }  // namespace

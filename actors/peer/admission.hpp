@@ -3,6 +3,7 @@
 
 #include "actors/peer/hello.hpp"
 #include "cluster/members/membership.hpp"
+#include "cluster/members/restore_id.hpp"
 
 namespace troupe::peer {
 
@@ -10,7 +11,7 @@ void take_membership(options&, const zab::membership&);
 
 /// The nodes that go by one mark, as a node without data has found them at the addresses of the members.
 struct faction {
-  std::string mark;
+  zab::restore_id mark;
   zab::history_identity history;
   bool has_served = false;  ///< one of them has a founding record
   bool has_quorum = false;  ///< those that have one are a quorum

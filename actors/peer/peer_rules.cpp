@@ -190,7 +190,7 @@ std::vector<const peer_rules::answer*> peer_rules::recent_answers(const std::str
 
 faction peer_rules::with_answers(faction side, std::int64_t now_ms) const {
   std::vector<node_id> serving;
-  for (const auto* one : recent_answers(side.mark, now_ms)) {
+  for (const auto* one : recent_answers(side.mark.text(), now_ms)) {
     if (!one->said.has_served) continue;
     side = one->said;
     serving.push_back(one->address.id);

@@ -35,6 +35,16 @@ relation relate(const history& ours, const history& theirs) {
   return found == relation::fork || ids_differ ? relation::foreign : found;
 }
 
+relation relate(const lineage& ours, const lineage& theirs) {
+  const auto& one = ours.history;
+  const auto& other = theirs.history;
+  const bool ids_differ = one.id != 0 && other.id != 0 && one.id != other.id;
+  const bool may_continue = !ids_differ || one.descends_from(other.id) || other.descends_from(one.id);
+  if (ours.mark == theirs.mark && may_continue) return relation::same;
+  if (!ids_differ) return relation::unknown;
+  return are_related(one, other) ? relation::fork : relation::foreign;
+}
+
 bool are_related(const history_identity& one, const history_identity& other) {
   const auto is_shared = [&](std::uint64_t id) { return id != 0 && (id == other.id || other.descends_from(id)); };
   return is_shared(one.id) || std::ranges::any_of(one.ancestors, is_shared, &ancestor::id);

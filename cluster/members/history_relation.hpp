@@ -10,6 +10,7 @@
 
 #include "cluster/log_record.hpp"
 #include "cluster/members/history_identity.hpp"
+#include "cluster/members/restore_id.hpp"
 #include "schema/epoch_chain.hpp"
 
 namespace troupe::zab {
@@ -33,6 +34,16 @@ struct history {
 };
 
 relation relate(const history& ours, const history& theirs);
+
+/// The history that data belongs to, and the restore or recovery that began it.
+struct lineage {
+  history_identity history{};
+  restore_id mark{};
+};
+
+/// By the ids alone, wherever the two end. `same`: they are of one timeline, which continues under a new history id when nodes found
+/// an ensemble on standalone or restored data. `unknown`: only the marks differ.
+relation relate(const lineage& ours, const lineage& theirs);
 
 /// True if the two are equal, if one descends from the other, or if they have a common ancestor.
 bool are_related(const history_identity&, const history_identity&);

@@ -15,7 +15,7 @@ namespace troupe::orders {
 namespace {
 
 void write_position(wire::DataPosition::Builder to, const position& from) {
-  to.setMark(from.mark.c_str());
+  to.setMark(from.mark.text().c_str());
   to.setHistory(from.history.text().c_str());
   to.setEpochs(zab::epochs_text(from.epochs).c_str());
   to.setEpoch(from.epoch);
@@ -55,9 +55,9 @@ bool is_older(const position& one, const position& than) {
   return rank(one) < rank(than);
 }
 
-bool conflicts(const position& one, const position& other) {
-  if (one.last == 0 || other.last == 0) return false;
-  return zab::conflicts(zab::relate({one.history, one.epochs}, {other.history, other.epochs}));
+zab::relation relate(const position& ours, const position& theirs) {
+  if (ours.last == 0 || theirs.last == 0) return zab::relation::unknown;
+  return zab::relate({ours.history, ours.epochs}, {theirs.history, theirs.epochs});
 }
 
 bool node_state::has_carried_out(const order& given) const {

@@ -13,18 +13,21 @@ namespace troupe::orders {
 
 /// Which history some data belongs to, and where it ends.
 struct position {
-  std::string mark{};  ///< of the restore or recovery that began the history
+  zab::restore_id mark{};  ///< of the restore or recovery that began the history
   zab::history_identity history{};
   epoch_chain epochs{};     ///< of what is committed
   epoch_t epoch = 0;        ///< the last one that the node has entered
   zxid_t last = 0;          ///< the end of the transaction log; 0: there is no data
   std::string set_aside{};  ///< the folder before-TIME that has this data; empty: the node runs on it
+
+  zab::lineage origin() const { return {history, mark}; }
 };
 
 bool ends_alike(const position&, const position&);
 /// As an election compares them.
 bool is_older(const position&, const position& than);
-bool conflicts(const position&, const position&);
+/// `unknown` if one of them has no data.
+zab::relation relate(const position& ours, const position& theirs);
 
 enum class verb : std::uint8_t {
   describe,

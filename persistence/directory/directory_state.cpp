@@ -5,7 +5,6 @@
 
 #include "base/hex.hpp"
 #include "base/stored_number.hpp"
-#include "cluster/backup/drill_mark.hpp"
 #include "cluster/members/addresses.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/members_record.hpp"
@@ -47,7 +46,7 @@ class small_file {
     return {};
   }
 
-  std::string mark() const {
+  zab::restore_id mark() const {
     auto text = bytes().value_or("").substr(0, longest_mark);
     while (text.ends_with('\n')) text.pop_back();
     return text;
@@ -211,8 +210,6 @@ directory_state read_directory(const std::filesystem::path& directory, medium& o
 std::string directory_owner::text() const {
   return node == 0 ? "an unassigned node" : "node " + std::to_string(node) + " of ensemble '" + ensemble + "'";
 }
-
-bool directory_state::is_drill() const { return backup::is_drill(*mark); }
 
 bool directory_state::is_of_another_member(node_id self, const std::string& ensemble) const {
   const auto found = owner.or_if_corrupt({}).value_or(directory_owner{});

@@ -26,6 +26,7 @@
 
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
+#include "cluster/members/restore_id.hpp"
 #include "cluster/zab/effects.hpp"
 #include "persistence/directory/client_address.hpp"
 #include "persistence/store/log_store.hpp"
@@ -96,7 +97,7 @@ struct directory_state {
   stored<std::optional<directory_owner>> owner;
   stored<directory_owner> log_owner;  ///< node 0: the store does not say
   stored<directory_owner> state_owner;
-  stored<std::string> mark;               ///< of the restore or recovery that began the ensemble; empty: there was none
+  stored<zab::restore_id> mark;           ///< of the restore or recovery that began the ensemble; empty: there was none
   stored<zab::history_identity> history;  ///< of data that has no founding record; id 0: unknown
   stored<std::uint64_t> ensemble_id;      ///< 0: unknown
   stored<std::optional<zab::instance_id>> instance;
@@ -136,7 +137,6 @@ struct directory_state {
   bool has_files_of_a_node() const { return has_identity || has_data() || has_next_data; }
   bool is_unassigned() const { return *owner && (*owner)->is_unassigned; }
   std::string owner_text() const { return owner->value_or(directory_owner{}).text(); }
-  bool is_drill() const;
   /// The directory has another node id, but the same ensemble name and a feature level that this release knows.
   bool is_of_another_member(node_id self, const std::string& ensemble) const;
   /// Says whose the log or the checkpoint is, if it is not of `ours`. Its node has then forgotten what it acknowledged.

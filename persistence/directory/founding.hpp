@@ -7,16 +7,12 @@
 #include <filesystem>
 #include <functional>
 
-#include "cluster/members/history_identity.hpp"
+#include "cluster/members/history_relation.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe::persistence {
 
-/// The history that data belongs to, and the restore or recovery that began it.
-struct lineage {
-  zab::history_identity history{};
-  std::string mark{};  ///< empty: there was none
-};
+using zab::lineage;
 
 struct founding {
   storage_settings where;  ///< only the directory and the sizes count

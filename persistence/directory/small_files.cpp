@@ -66,9 +66,9 @@ void mark_new(const std::filesystem::path& directory, medium& on) {
   on.sync_directory(directory);
 }
 
-void write_mark(const std::filesystem::path& directory, const std::string& mark, medium& on) {
+void write_mark(const std::filesystem::path& directory, const zab::restore_id& mark, medium& on) {
   if (mark.empty()) return on.move(directory / mark_file, {});
-  on.replace(directory / mark_file, mark + "\n");
+  on.replace(directory / mark_file, mark.text() + "\n");
 }
 
 void write_history_file(const std::filesystem::path& directory, const zab::history_identity& identity, medium& on) {

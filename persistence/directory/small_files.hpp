@@ -49,7 +49,7 @@ void mark_level(const std::filesystem::path& directory, level_t, medium& = syste
 void mark_new(const std::filesystem::path& directory, medium& = system_medium());
 
 /// An empty mark removes the file.
-void write_mark(const std::filesystem::path& directory, const std::string& mark, medium& = system_medium());
+void write_mark(const std::filesystem::path& directory, const zab::restore_id& mark, medium& = system_medium());
 void write_history_file(const std::filesystem::path& directory, const zab::history_identity&,
                         medium& = system_medium());
 /// The ensemble id, the members in ZooKeeper's lines, and the addresses in the configuration file.

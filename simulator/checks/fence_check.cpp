@@ -32,8 +32,9 @@ void clone_check::recover_one_member() {
   if (is_drill) {
     const auto directory = small_storage(id).directory;
     auto& files = survivor.on_disk.medium();
-    persistence::write_mark(
-        directory, std::string(backup::drill_prefix) + *persistence::read_directory(directory, files).mark, files);
+    auto mark = *persistence::read_directory(directory, files).mark;
+    mark.drill = true;
+    persistence::write_mark(directory, mark, files);
   }
   const auto all = std::exchange(members_, {id});
   require_service("a recovery");

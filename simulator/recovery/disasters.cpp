@@ -94,7 +94,7 @@ void recovery_operator::restore() {
   };
   if (!run("restore", machine, command, is_excused)) return start_ensemble();
   if (replaces)
-    replace_ensemble(machine, std::move(history), result.mark);
+    replace_ensemble(machine, std::move(history), result.mark.text());
   else if (owns_repository() && chance_.one_in(2))
     start_drill(machine, history.back().zxid);
   start_ensemble();
@@ -172,7 +172,7 @@ void recovery_operator::recover() {
       world_.breach("loss_as_announced", "recover announces no loss, although the other source has more");
     operation.execute(plan);
     history = oracle_.require_created(machine, plan.source->zxid);
-    mark = plan.founded.mark;
+    mark = plan.founded.mark.text();
     for (const auto& one : left)
       if (one.log_intact) oracle_.require_new_epoch(history, one.epoch);
     if (machine.store && repository_.is_intact()) oracle_.require_new_epoch(history, epoch_of(archived));

@@ -31,7 +31,7 @@ ALLOWED = {
     "persistence/log": "cluster cluster/members cluster/zab persistence/store persistence/lmdb",
     "persistence/checkpoint": "cluster/tree persistence/store persistence/lmdb",
     "persistence/directory": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
-                             "persistence/checkpoint cluster/health cluster/backup",
+                             "persistence/checkpoint cluster/health",
     "persistence/repair": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
                           "persistence/checkpoint persistence/directory",
     "persistence/backup": "cluster cluster/tree persistence/store persistence/lmdb persistence/log persistence/checkpoint "

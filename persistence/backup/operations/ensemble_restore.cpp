@@ -19,7 +19,8 @@ epoch_t last_epoch_of(const contents& all, const manifest& base) {
   return std::max(base.epoch, epoch_of(base.name == all.bases.back().name ? all.last_listed() : all.end_of(base)));
 }
 
-series_id requested_series(const contents& all, const restore_request& request, const restore_id& id) {
+series_id requested_series(const contents& all, const restore_request& request) {
+  const auto& id = request.mark;
   auto series = request.base_name.empty() ? series_of_timeline(all, request.timeline) : series_of(request.base_name);
   if (!id.series) return series;
   for (const auto& base : all.every_base())
@@ -36,9 +37,9 @@ void require_older_than_id(const contents& all, const manifest& base, const rest
                           ": that ensemble runs already; start this node on an empty data-dir");
 }
 
-[[noreturn]] void refuse_reused_mark(const std::string& mark, const std::string& why) {
+[[noreturn]] void refuse_reused_mark(const restore_id& mark, const std::string& why) {
   throw invalid_request(
-      "the restore id " + mark + " " + why +
+      "the restore id " + mark.text() + " " + why +
       "; leave --restore-id out to restore anew, or start this node on an empty data-dir to join that restore");
 }
 
@@ -75,20 +76,23 @@ std::optional<replaced_data> inspect_replaced(environment& env, const std::files
 }  // namespace
 
 ensemble_restore::ensemble_restore(environment& env, restore_request request)
-    : env_(env), request_(std::move(request)), id_(parse_restore_id(request_.mark)), requested_(request_.when) {
+    : env_(env), request_(std::move(request)), requested_(request_.when) {
+  if (request_.mark.has_malformed_epoch())
+    throw invalid_request("the restore id " + request_.mark.text() +
+                          " has no valid epoch; copy it from the first command's output");
   request_.when.known_archived = known_archived_zxid(env, request_.configured_data);
   all_ = list_known_repository(env, request_.configured_data,
                                request_.when.allow_gap || !request_.base_name.empty() || !request_.timeline.empty());
-  if (request_.drill && !request_.mark.empty() && !id_.drill)
-    throw invalid_request("the restore id " + request_.mark +
+  if (request_.drill && !request_.mark.empty() && !request_.mark.drill)
+    throw invalid_request("the restore id " + request_.mark.text() +
                           " is not that of a drill; use the id that the first `restore --drill` printed");
-  const auto series = requested_series(all_, request_, id_);
+  const auto series = requested_series(all_, request_);
   if (series != all_.series) {
     all_ = all_.of_series(series);
     std::erase_if(all_.unreadable, [&](const auto& problem) { return series_of(problem.first) != series; });
     request_.when.known_archived = 0;
   }
-  const auto marked = id_.zxid;
+  const auto marked = request_.mark.zxid;
   if (!request_.timeline.empty()) {
     const auto when = marked ? moment{.zxid = marked, .allow_gap = !request_.logs.empty()} : archived_moment();
     request_.base_name = base_on_timeline(all_, request_.timeline, when).name;
@@ -106,7 +110,7 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
           hint);
   }
   if (request_.into.empty()) return;
-  require_older_than_id(all_, base_, id_);
+  require_older_than_id(all_, base_, request_.mark);
   for (const auto& directory : request_.into) {
     if (!request_.node_runs) env.require_usable(directory, request_.replace);
     if (request_.mark.empty() ||
@@ -124,10 +128,11 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
 void ensemble_restore::follow_mark(zxid_t marked) {
   auto& when = request_.when;
   if (when.zxid && *when.zxid < marked)
-    throw invalid_request("the restore id " + request_.mark + " belongs to a restore up to " + to_hex(marked) +
+    throw invalid_request("the restore id " + request_.mark.text() + " belongs to a restore up to " + to_hex(marked) +
                           "; leave --to-zxid out");
   // Without a moment the newest backup is meant, which may be one of the restored ensemble itself.
-  if (!when.zxid && !when.time_ms) require_older_than_id(all_, choose_base(all_, request_.base_name, {}), id_);
+  if (!when.zxid && !when.time_ms)
+    require_older_than_id(all_, choose_base(all_, request_.base_name, {}), request_.mark);
   when = {.zxid = marked};
 }
 
@@ -149,10 +154,10 @@ bool ensemble_restore::is_requested_moment(const restore_point& point) const {
 void ensemble_restore::require_fitting_mark(const restore_point& point) const {
   const auto& mark = request_.mark;
   if (mark.empty()) return;
-  if (id_.zxid) {
+  if (request_.mark.zxid) {
     if (is_requested_moment(point)) return;
     const auto why = "stands for the state after " + to_hex(point.zxid) + ", which is not the requested moment";
-    if (!request_.time_is_relative || std::ranges::count(all_.bases, mark, &manifest::timeline) != 0)
+    if (!request_.time_is_relative || std::ranges::count(all_.bases, mark.text(), &manifest::timeline) != 0)
       refuse_reused_mark(mark, why);
     return env_.warn("the relative time is ignored: the restore id " + why);
   }
@@ -183,7 +188,8 @@ void ensemble_restore::stop_before_unreadable_timeline() {
 
 epoch_t ensemble_restore::choose_epoch() const {
   // Each machine must get the same epoch, so its clock and its old data do not count.
-  if (!request_.mark.empty()) return id_.epoch.value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
+  if (!request_.mark.empty())
+    return request_.mark.epoch.value_or(first_epoch({{last_epoch_of(all_, base_)}}, planned_ms_));
   std::vector<known_epoch> sources{
       known_epoch_of(env_.repository(), all_), {epoch_of(request_.when.known_archived)}, {request_.epoch_of_peers}};
   sources.reserve(sources.size() + request_.into.size());
@@ -244,7 +250,7 @@ restore_result ensemble_restore::execute_in(const std::filesystem::path& staged,
 restore_result ensemble_restore::fill(const std::vector<std::filesystem::path>& directories, bool replace,
                                       const progress& told, const listener& on_written) const {
   restore_result result{.point = {}, .mark = {}, .epoch = epoch_};
-  auto id = id_;
+  auto id = request_.mark;
   const auto parent = parent_in_repository(env_, base_);
   auto logs = request_.logs;
   const auto write = [&](persistence::state_store& to) {
@@ -254,9 +260,12 @@ restore_result ensemble_restore::fill(const std::vector<std::filesystem::path>& 
     persistence::begin_new_history(restored->tree(), epoch_, to);
     result.point.znodes = restored->tree().node_count();
     told(1, 1);  // the last moment at which the restore can be interrupted
-    if (request_.mark.empty() && !id.zxid) {
+    if (id.empty()) {
       const auto name = request_.repeatable ? restored->tree().sum() & 0xffffffffU : env_.random();
-      id = {.drill = request_.drill, .name = to_hex_digits(name, 8), .zxid = result.point.zxid, .epoch = epoch_};
+      id.name = to_hex_digits(name, 8);
+      id.drill = request_.drill;
+      id.zxid = result.point.zxid;
+      id.epoch = epoch_;
       if (!all_.other_bases.empty()) id.series = all_.series >> 32;
     }
     auto founded = branch_from(parent, result.point.zxid, id, epoch_);

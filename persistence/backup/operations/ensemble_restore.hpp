@@ -11,7 +11,7 @@ struct restore_request {
   moment when{};
   std::vector<std::filesystem::path> into{};
   bool replace = false;                       ///< the files of a stopped node are set aside
-  std::string mark{};                         ///< of the same restore on another machine; empty: this is the first
+  restore_id mark{};                          ///< of the same restore on another machine; empty: this is the first
   std::filesystem::path configured_data{};    ///< `data` of known_repository.hpp
   std::string timeline{};                     ///< in place of `base_name`; empty: any
   bool drill = false;                         ///< the new ensemble never writes backups
@@ -48,7 +48,7 @@ struct restore_plan {
 
 struct restore_result {
   restore_point point;
-  std::string mark;  ///< if generated: "RANDOM-at-ZXID-epoch-EPOCH"
+  restore_id mark;
   zab::history_identity history{};
   epoch_t epoch = 0;  ///< of the restored data
 };
@@ -84,7 +84,6 @@ class ensemble_restore {
 
   environment& env_;
   restore_request request_;
-  restore_id id_;
   moment requested_;  ///< before a mark has fixed the transaction
   contents all_;
   manifest base_;

@@ -165,7 +165,8 @@ manifest manual_backup::execute(const progress& told) {
     return after.bases.back();
   store_.publish_base(base);
   if (ends_foreign_lease_)
-    end_foreign_lease(store_, writer.origin.mark, recorded_backups(env_, request_.node.data).rival, env_.now_ms());
+    end_foreign_lease(store_, writer.origin.mark.text(), recorded_backups(env_, request_.node.data).rival,
+                      env_.now_ms());
   if (listing_.series == 0 && is_hidden_after_rollback(own))
     env_.warn("earlier releases ignore the backup " + own.name +
               "; before a rollback, write to the ensemble and take another backup");

@@ -24,7 +24,7 @@ epoch_t first_epoch(const std::vector<known_epoch>& sources, std::int64_t now_ms
     const auto age_s = source.time_ms <= 0 ? 0 : std::max<std::int64_t>(now_ms / 1000 - source.time_ms / 1000, 0);
     first = std::max(first, source.epoch + epochs_ahead + age_s);
   }
-  if (first > highest_first_epoch)
+  if (first > zab::highest_first_epoch)
     throw persistence::storage_error(
         "the new epoch " + std::to_string(first) +
         " is too high; check this machine's clock, or move the tree with `troupe export` and `troupe import`");
@@ -48,7 +48,7 @@ lineage branch_from(const zab::history_identity& parent, zxid_t branch_zxid, con
   unique.epoch = id.epoch.value_or(epoch);
   // An operator may choose the same word for several restores.
   const auto origin = id.epoch ? "" : " " + history_id_text(parent) + " " + std::to_string(branch_zxid);
-  return {parent.child(derived_id(unique.text() + origin), branch_zxid), id.text()};
+  return {parent.child(derived_id(unique.text() + origin), branch_zxid), id};
 }
 
 void wait_for_next_epoch(environment& env, std::int64_t planned_ms) {
@@ -84,9 +84,7 @@ epoch_t last_recorded_epoch(environment& env, const std::filesystem::path& data)
       env.warn(std::string("the new epoch is chosen without this file: ") + e.what());
     }
   };
-  add([&](persistence::medium& on) {
-    return parse_restore_id(*persistence::read_directory(data, on).mark).epoch.value_or(0);
-  });
+  add([&](persistence::medium& on) { return persistence::read_directory(data, on).mark->epoch.value_or(0); });
   add([&](persistence::medium& on) {
     const auto mark = persistence::high_water::peek(data / "log", on);
     return mark ? mark->accepted_epoch : 0;

@@ -6,7 +6,6 @@
 #include <stdexcept>
 #include <vector>
 #include "persistence/backup/operations/environment.hpp"
-#include "persistence/backup/operations/restore_id.hpp"
 
 namespace troupe::backup {
 

@@ -130,7 +130,7 @@ lineage reachable_nodes::await_founding(const orders::order& given, bool sends) 
   await("the new history", [&] {
     return repeat_orders([&](const orders::node_state& now) {
       if (now.id != source_) return true;
-      founded = {now.data.history, now.data.mark};
+      founded = now.data.origin();
       return now.has_carried_out(given);
     });
   });
@@ -158,7 +158,7 @@ void reachable_nodes::make_follow(const lineage& target, const zab::membership& 
   });
 }
 
-void reachable_nodes::await_write(const std::string& mark) {
+void reachable_nodes::await_write(const restore_id& mark) {
   std::vector<node_id> late;
   auto unwritten_ms = env_.now_ms();
   await("the first write", [&] {

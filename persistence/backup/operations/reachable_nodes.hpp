@@ -52,7 +52,7 @@ class reachable_nodes {
   /// Makes all other nodes set their data aside, and wait for this history.
   void make_follow(const lineage&, const zab::membership&, bool even_if_serving, std::uint8_t wanted_voters);
   /// Returns when the ensemble with this mark has committed a write. Warns of nodes that do not serve soon after.
-  void await_write(const std::string& mark);
+  void await_write(const restore_id& mark);
 
  private:
   using condition = std::function<bool(const orders::node_state&)>;

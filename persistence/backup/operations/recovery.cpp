@@ -7,7 +7,6 @@
 #include "base/resident_memory.hpp"
 #include "persistence/backup/operations/replacement_input.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"
 
@@ -187,7 +186,7 @@ orders::node_state recovery::state_of_data(const local_node& here) const {
     if (one.members.voters() > all.members.voters()) all.members = one.members;
     if (one.fenced_by != 0) all.fenced_by = one.fenced_by;
     // A drill stays a drill, even if only its mark is readable.
-    if (!data_.rows && is_drill(one.data.mark)) all.data.mark = one.data.mark;
+    if (!data_.rows && one.data.mark.drill) all.data.mark = one.data.mark;
   }
   return all;
 }
@@ -230,9 +229,9 @@ recovery_plan recovery::plan(replacement_input around) const {
   // The mark names the tree, so that nodes with different trees never serve together.
   const auto epoch =
       std::max(data_.last_epoch.epoch, repository_.last_epoch.epoch) + persistence::epochs_between_histories;
-  const restore_id id{.drill = request_.drill || is_drill(around.directory.data.mark),
-                      .name = "recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8),
-                      .epoch = epoch};
+  restore_id id("recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8));
+  id.drill = request_.drill || around.directory.data.mark.drill;
+  id.epoch = epoch;
   const auto accepted =
       first_epoch({data_.last_epoch, repository_.last_epoch, {epoch_of(repository_.once_held)}}, now_ms);
   // Naming the repository of another ensemble must not make it that of the recovered ensemble.

@@ -4,7 +4,6 @@
 
 #include "base/hex.hpp"
 #include "persistence/backup/operations/replacement_input.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/small_files.hpp"
 
 namespace troupe::backup {
@@ -91,7 +90,7 @@ void replacement::date_recovery() try {
 }
 
 void replacement::prepare_restore(restore_request request, const progress& told) {
-  request.drill = is_drill(now_.directory.data.mark);
+  request.drill = now_.directory.data.mark.drill;
   request.into = {now_.here.data};
   request.replace = true;
   request.node_runs = now_.runs;
@@ -105,7 +104,7 @@ void replacement::prepare_restore(restore_request request, const progress& told)
   for (const auto& old : plan_.restored.replaced) plan_.lost_until = std::max(plan_.lost_until, old.last.value_or(0));
   for (const auto& one : now_.nodes.states) {
     if (one.data.last == 0) continue;
-    if (!same_timeline(restore_->source(), {one.data.history, one.data.mark})) {
+    if (relate(restore_->source(), one.data.origin()) != relation::same) {
       plan_.of_other_history.push_back(one.id);
       continue;
     }

@@ -5,7 +5,6 @@
 #include "base/hex.hpp"
 #include "base/text.hpp"
 #include "cluster/members/members_file.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
 
 namespace troupe::backup {
 
@@ -51,10 +50,10 @@ void require_all_answers(const replacement_input& now, replacement_kind kind) {
 }
 
 void require_drill_apart(const replacement_input& now) {
-  auto drills = now.nodes.ids_where([](const node_state& node) { return is_drill(node.data.mark); });
-  if (drills.empty() && is_drill(now.directory.data.mark)) drills = {now.here.id};
+  auto drills = now.nodes.ids_where([](const node_state& node) { return node.data.mark.drill; });
+  if (drills.empty() && now.directory.data.mark.drill) drills = {now.here.id};
   const auto real =
-      now.nodes.ids_where([](const node_state& node) { return !is_drill(node.data.mark) && node.offered().last != 0; });
+      now.nodes.ids_where([](const node_state& node) { return !node.data.mark.drill && node.offered().last != 0; });
   if (!drills.empty() && !real.empty())
     throw invalid_request("a restore drill includes " + node_list_text(drills) + ", but not " + node_list_text(real) +
                           ". Nothing was changed; give the drill `members` of its own, or stop its nodes");
@@ -69,7 +68,7 @@ const node_state& newest_node(const ensemble_survey& nodes, const node_state& ow
 
 void require_one_current_history(const ensemble_survey& nodes, const node_state& newest, recovery_choice choice) {
   const auto forks =
-      nodes.ids_where([&](const node_state& node) { return conflicts(node.offered(), newest.offered()); });
+      nodes.ids_where([&](const node_state& node) { return conflicts(relate(node.offered(), newest.offered())); });
   if (!forks.empty() && choice != recovery_choice::repository)
     throw invalid_request("the history of " + node_list_text(forks) + " differs from that of " +
                           node_list_text({newest.id}) +
@@ -87,7 +86,7 @@ void require_one_current_history(const ensemble_survey& nodes, const node_state&
 void choose_source(replacement_plan& plan, const repository_view& repository, recovery_choice choice) {
   plan.from_repository = choice == recovery_choice::repository;
   // A drill has the configuration of production, whose repository it does not inherit unless the operator says so.
-  if (!plan.from_repository && (choice == recovery_choice::data || is_drill(plan.newest.mark))) return;
+  if (!plan.from_repository && (choice == recovery_choice::data || plan.newest.mark.drill)) return;
   if (!repository.named && repository.remembered)  // Beside a zoo.cfg, `backup` is only a flag.
     throw invalid_request(
         "this node has used a backup repository, which may have later transactions, but the command names "
@@ -165,8 +164,8 @@ void plan_recovery(replacement_plan& plan, const replacement_input& now, const n
       now.nodes.ids_where([&](const node_state& node) { return newest.members.votes(node.id); });
   const bool lacks_voters = newest.members.voters() > present_voters.size() + now.named_directories;
   // A drill fences nobody.
-  plan.awaits_lease = lacks_voters && !request.ignore_lease && !is_drill(plan.newest.mark) &&
-                      now.repository.lease.expires_ms > now.now_ms;
+  plan.awaits_lease =
+      lacks_voters && !request.ignore_lease && !plan.newest.mark.drill && now.repository.lease.expires_ms > now.now_ms;
   if (is_stopped) return;
   if (plan.zxid() == 0)
     throw std::runtime_error(plan.from_repository
@@ -225,8 +224,8 @@ replacement_plan plan_replacement(const replacement_input& now, const replacemen
 }
 
 bool are_comparable(const orders::position& nodes, const orders::position& archived) {
-  if (conflicts(nodes, archived)) return false;
-  if (same_timeline({nodes.history, nodes.mark}, {archived.history, archived.mark})) return true;
+  if (conflicts(relate(nodes, archived))) return false;
+  if (relate(nodes.origin(), archived.origin()) == relation::same) return true;
   // The nodes were recovered or restored, and have taken no backup since.
   return std::ranges::any_of(nodes.history.ancestors, [&](const zab::ancestor& one) {
     return one.id == archived.history.id && one.branch_zxid >= archived.last;

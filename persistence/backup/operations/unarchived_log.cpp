@@ -19,7 +19,8 @@ auto logs_beyond(environment& env, const std::vector<std::filesystem::path>& dat
     try {
       node_log log(env.open_node(directory));
       const auto last = log.last();
-      if (last <= restored.zxid() || log.is_replaced() || !same_timeline(lineage_of(base), log.lineage_at(last)))
+      if (last <= restored.zxid() || log.is_replaced() ||
+          relate(lineage_of(base), log.lineage_at(last)) != relation::same)
         continue;
       const auto junction = log.record_at(restored.zxid());
       const bool is_fork =

@@ -21,7 +21,7 @@ bool hides_own_transactions(const contents& all, const gap& between) {
   };
   if (std::ranges::any_of(own.ancestors, branches_within)) return true;
   const auto& next = *std::ranges::find(all.bases, between.resumes, &manifest::checkpoint);
-  const auto begins = make_zxid(parse_restore_id(next.timeline).epoch.value_or(epoch_of(next.checkpoint)), 1);
+  const auto begins = make_zxid(restore_id(next.timeline).epoch.value_or(epoch_of(next.checkpoint)), 1);
   return next.checkpoint > begins && (next.history.id == own.id || own.descends_from(next.history.id));
 }
 

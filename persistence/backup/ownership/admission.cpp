@@ -10,8 +10,6 @@ using persistence::storage_error;
 
 namespace {
 
-using zab::relation;
-
 [[noreturn]] void refuse_foreign(const std::string& file, const lineage& owner, const lineage& writer) {
   refuse_writer(file + " is of another ensemble (history " + history_id_text(owner.history) +
                 ") than this node (history " + history_id_text(writer.history) + ")");
@@ -29,7 +27,7 @@ class admission_check {
   }
 
   admission run() {
-    if (is_drill(writer().mark))
+    if (writer().mark.drill)
       throw storage_error(
           "this ensemble is a restore drill, which never writes backups; to get an ensemble that does, restore without "
           "--drill");
@@ -39,7 +37,7 @@ class admission_check {
       return result_;
     }
     check_key();
-    if (!writer().mark.empty() && std::ranges::count(all_.every_base(), writer().mark, &manifest::timeline) == 0)
+    if (!writer().mark.empty() && std::ranges::count(all_.every_base(), writer().mark.text(), &manifest::timeline) == 0)
       check_restored_writer();
     else if (is_of_other_timeline())
       check_other_timeline();
@@ -68,9 +66,9 @@ class admission_check {
     } catch (const damaged_file&) {
       return;  // Nothing here can be restored, and nothing names an owner.
     }
-    if (diverge(owner, writer()) && !are_related(owner.history, writer().history))
-      refuse_foreign(last.name(), owner, writer());
-    if (same_timeline(owner, writer()) && compare_with_archive(result_.writer, store_, all_).found == relation::fork)
+    if (relate(owner, writer()) == relation::foreign) refuse_foreign(last.name(), owner, writer());
+    if (relate(owner, writer()) == relation::same &&
+        compare_with_archive(result_.writer, store_, all_).found == relation::fork)
       start_fork();
   }
 
@@ -109,7 +107,7 @@ class admission_check {
   bool is_restored_by_other() const { return !newest().timeline.empty() && newest().timeline != writer().mark; }
 
   bool is_of_other_timeline() const {
-    return is_restored_by_other() || diverge(lineage_of(newest()), writer()) ||
+    return is_restored_by_other() || conflicts(relate(lineage_of(newest()), writer())) ||
            newest().history.descends_from(writer().history.id);
   }
 
@@ -180,7 +178,7 @@ class admission_check {
     result_.corrupted.clear();
     // Earlier releases can read such a timeline too, because its ids and zxids set it apart. After a fork,
     // its parent may be in any series or in none, and the log of another fork must not pass for its past.
-    if (all_.series == 0 && !all_.bases.empty() && !same_timeline(lineage_of(newest()), writer()) &&
+    if (all_.series == 0 && !all_.bases.empty() && relate(lineage_of(newest()), writer()) != relation::same &&
         is_above_archive(result_.writer.checkpoint) &&
         !descends_from_other_fork(result_.writer, store_, readable_files()))
       return;
@@ -252,7 +250,8 @@ contents list_as_owner(store& repository, const contents& admitted, const node_h
   if (own.bases.empty()) return own;
   const auto& newest = own.bases.back();
   if (std::ranges::count(admitted.bases, newest.sha256, &manifest::sha256) != 0) return own;
-  if (diverge(lineage_of(newest), writer.origin)) refuse_foreign(newest.name, lineage_of(newest), writer.origin);
+  if (conflicts(relate(lineage_of(newest), writer.origin)))
+    refuse_foreign(newest.name, lineage_of(newest), writer.origin);
   if (conflicts(relate(writer, newest))) refuse_writer(newest.name + " is of another fork of the history");
   return own;
 }

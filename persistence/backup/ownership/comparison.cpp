@@ -36,7 +36,7 @@ std::optional<zab::history> history_of_file(const store& repository, const log_p
       });
     writer = parse_label(parts.label());
   });
-  if (chain.last() != file.last || diverge(owner, writer)) return std::nullopt;
+  if (chain.last() != file.last || conflicts(relate(owner, writer))) return std::nullopt;
   return zab::history{writer.history, std::move(chain)};
 } catch (const damaged_file&) {
   return std::nullopt;
@@ -63,7 +63,6 @@ zab::relation relate(const node_history& own, const manifest& base) {
 }
 
 comparison compare_with_archive(const node_history& own, const store& repository, const contents& all) {
-  using zab::relation;
   const manifest none;
   const auto& base = all.bases.empty() ? none : all.bases.back();
   comparison result{relate(own, base), base.last};

@@ -12,14 +12,6 @@ constexpr std::string_view previous_epoch_line = "\nafter epoch ";
 
 }  // namespace
 
-bool diverge(const lineage& one, const lineage& other) {
-  if (one.history.id == 0 || other.history.id == 0 || one.history.id == other.history.id) return false;
-  return one.mark != other.mark ||
-         !(one.history.descends_from(other.history.id) || other.history.descends_from(one.history.id));
-}
-
-bool same_timeline(const lineage& one, const lineage& other) { return one.mark == other.mark && !diverge(one, other); }
-
 std::uint64_t derived_id(std::string_view text) {
   sha256 sum;
   sum.add(text);
@@ -39,7 +31,7 @@ std::string history_id_text(const zab::history_identity& history) {
 }
 
 std::string to_label(const lineage& of, epoch_id previous) {
-  auto label = of.history.id == 0 ? "" : of.history.text() + "\n" + of.mark;
+  auto label = of.history.id == 0 ? "" : of.history.text() + "\n" + of.mark.text();
   if (previous != 0) label.append(previous_epoch_line).append(to_hex_digits(previous));
   return label;
 }
@@ -61,7 +53,7 @@ lineage parse_label(std::string_view label) {
 
 void require_log_of(const manifest& base, std::string_view label) {
   const auto log = parse_label(label);
-  if (!diverge(lineage_of(base), log)) return;
+  if (!conflicts(relate(lineage_of(base), log))) return;
   throw std::runtime_error("the file is of another ensemble (history " + history_id_text(log.history) +
                            ") than the backup " + base.name + " (history " + history_id_text(base.history) + ")");
 }

@@ -9,15 +9,11 @@
 
 namespace troupe::backup {
 
-using persistence::lineage;
+using zab::lineage;
+using zab::relation;
+using zab::restore_id;
 
 inline lineage lineage_of(const manifest& base) { return {base.history, base.timeline}; }
-
-/// True if both have ids, and these show that one transaction log cannot hold both. The log does continue when nodes found an ensemble
-/// on standalone or restored data: the id changes then, but the mark stays.
-bool diverge(const lineage&, const lineage&);
-/// No restore or recovery lies between the two, and no id shows that they are of different ensembles.
-bool same_timeline(const lineage&, const lineage&);
 
 /// An id that every machine derives from the same text. Never 0.
 std::uint64_t derived_id(std::string_view text);

@@ -16,11 +16,11 @@ namespace {
 
 zxid_t last_inherited(const contents& all, const manifest& base) {
   const auto& newest = all.bases.back();
-  if (!diverge(lineage_of(base), lineage_of(newest))) return std::numeric_limits<zxid_t>::max();
+  if (!conflicts(relate(lineage_of(base), lineage_of(newest)))) return std::numeric_limits<zxid_t>::max();
   // The log of a base backup may continue under a new id, so the latest ancestor on its timeline counts.
   for (const auto& ancestor : newest.history.ancestors) {
     const auto is_of_ancestor = [&](const manifest& other) {
-      return other.history.id == ancestor.id && same_timeline(lineage_of(base), lineage_of(other));
+      return other.history.id == ancestor.id && relate(lineage_of(base), lineage_of(other)) == relation::same;
     };
     if (std::ranges::any_of(all.bases, is_of_ancestor)) return ancestor.branch_zxid;
   }
@@ -80,10 +80,10 @@ void require_backups_of(const node_files& node, zxid_t committed, const store& r
   };
   if (node_log(node).is_replaced()) return;
   const auto own = node_log(node).lineage_at(committed);
-  if (diverge(lineage_of(newest), own) && !own.history.descends_from(newest.history.id))
+  if (conflicts(relate(lineage_of(newest), own)) && !own.history.descends_from(newest.history.id))
     refuse("their histories are " + history_id_text(newest.history) + " and " + history_id_text(own.history));
   const auto history = read_history(node, node_log(node).last_committed(committed));
-  if (!same_timeline(lineage_of(newest), own)) {
+  if (relate(lineage_of(newest), own) != relation::same) {
     if (descends_from_other_fork(history, repository, all)) refuse("the node was recovered from another fork");
   } else {
     const auto found = compare_with_archive(history, repository, all).found;
@@ -102,7 +102,7 @@ void require_backups_of(const node_files& node, zxid_t committed, const store& r
 
 void require_related_to_newest(const contents& all, const manifest& base) {
   const auto& newest = all.bases.back();
-  if (!diverge(lineage_of(base), lineage_of(newest)) || are_related(base.history, newest.history)) return;
+  if (relate(lineage_of(base), lineage_of(newest)) != relation::foreign) return;
   throw persistence::storage_error("the backup " + base.name + " is of another ensemble (history " +
                                    history_id_text(base.history) +
                                    "), which used the repository earlier; `troupe restore --path` can copy from it");

@@ -1,11 +1,10 @@
 #pragma once
-/// The timelines of a repository, as an operator names them, and the marks of restore drills. Pure.
+/// The timelines of a repository, as an operator names them. Pure.
 
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "cluster/backup/drill_mark.hpp"
 #include "persistence/backup/repository/restoring.hpp"
 
 namespace troupe::backup {

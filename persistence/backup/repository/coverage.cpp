@@ -44,7 +44,7 @@ bool begins_timeline(const contents& all, const gap& between) {
   const auto& before = *std::ranges::find(all.bases, between.after, [&](const auto& base) { return all.end_of(base); });
   const auto& after = *std::ranges::find(all.bases, between.resumes, &manifest::checkpoint);
   if (before.history.id != 0 && after.history.id != 0) {
-    if (!diverge(lineage_of(before), lineage_of(after))) return false;
+    if (!conflicts(relate(lineage_of(before), lineage_of(after)))) return false;
     if (!between.cuts_off_log()) return true;
   }
   // A listing shows no id for backups of earlier releases, nor for a log file whose base backup is gone.

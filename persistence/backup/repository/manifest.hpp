@@ -31,7 +31,7 @@ struct manifest {
   std::string sha256;           ///< of the file, as sha256sum prints it
   std::string key;              ///< which one encrypts it (secret::id); empty: none
   level_t level = first_level;  ///< of the rows: releases that know less can't read them
-  /// The mark of the restore or recovery that founded the ensemble ; empty: there was none.
+  /// The mark of the restore or recovery that founded the ensemble; empty: there was none.
   std::string timeline{};
   zab::history_identity history{};
   std::uint64_t instance = 0;  ///< of the data directory that was backed up; only in a backup without a history id

@@ -159,7 +159,7 @@ std::vector<log_piece> log_to_apply(const contents& all, const manifest& base, c
 const manifest* base_before(const store& from, const contents& all, const manifest& m) {
   const auto leads_there = [&](const manifest& other) {
     return other.checkpoint < m.checkpoint && m.checkpoint <= all.end_of(other) && from.can_read(other) &&
-           !diverge(lineage_of(other), lineage_of(m));
+           !conflicts(relate(lineage_of(other), lineage_of(m)));
   };
   const auto found = std::find_if(all.bases.rbegin(), all.bases.rend(), leads_there);
   return found == all.bases.rend() ? nullptr : &*found;

@@ -438,7 +438,8 @@ log_piece store::merge(const std::vector<log_piece>& all) {
         [&](container_reader& parts) {
           for (auto next = parts.next(); next; next = parts.next()) file.add_in_a_step(next->first, next->second);
           const auto own = parse_label(parts.label());
-          if (diverge(merged, own)) throw std::runtime_error("the file is of another ensemble than the log before it");
+          if (conflicts(relate(merged, own)))
+            throw std::runtime_error("the file is of another ensemble than the log before it");
           if (own.history.id != 0) merged = own;
           if (piece == all.front()) previous = previous_epoch_id(parts.label());
         },

@@ -138,7 +138,7 @@ manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms
   manifest m;
   m.source = files.owner_text();
   m.ensemble = ensemble_in(files);
-  m.timeline = *files.mark;
+  m.timeline = files.mark->text();
   m.taken_ms = now_ms;
   copy_data(node, committed, to, m, told);
   if (m.history.id == 0) m.instance = files.instance->value_or(0);

@@ -75,7 +75,7 @@ std::int64_t lease_duration_ms(std::int64_t renewal_interval_ms) {
 
 bool lease_renewal::step(task_host& host) {
   if (repository_id_ != 0) require_repository_id(host.repository(), repository_id_);
-  const auto timeline = *persistence::read_directory(node_.data, *node_.on).mark;
+  const auto timeline = persistence::read_directory(node_.data, *node_.on).mark->text();
   const auto now_ms = host.now_ms();
   host.repository().put_text(lease_name, lease_text({timeline, now_ms, now_ms + duration_ms_, token_, series_}));
   return true;
@@ -97,7 +97,7 @@ void foreign_lease::require_not_renewed() const {
 }
 
 lease_claim claim_of(const admission& admitted, const contents& all) {
-  return {admitted.writer.origin.mark, !admitted.new_timeline,
+  return {admitted.writer.origin.mark.text(), !admitted.new_timeline,
           admitted.is_fork ? std::optional(all.series) : std::nullopt, admitted.writer.epochs.last_id() != 0};
 }
 

@@ -103,7 +103,7 @@ zxid_t end_of_archived_log(const contents& all) {
   if (end != newest.last || all.bases.size() < 2) return end;
   const auto& previous = all.bases[all.bases.size() - 2];
   const auto before = all.end_of(previous);
-  return before >= newest.checkpoint && same_timeline(lineage_of(previous), lineage_of(newest))
+  return before >= newest.checkpoint && relate(lineage_of(previous), lineage_of(newest)) == relation::same
              ? std::min(before, newest.last)
              : end;
 }

@@ -35,7 +35,17 @@ TEST_CASE("two histories that go on from one snapshot are forks, whatever their 
 TEST_CASE("without a common epoch, the ensemble ids tell a fork from a foreign history") {
   CHECK(relate(led({{7}}, 1, 0xa, 1), led({{7}}, 1, 0xb, 1)) == relation::fork);
   CHECK(relate(led({{7}}, 1, 0xa, 1), led({{8}}, 1, 0xb, 1)) == relation::foreign);
-  CHECK(relate({{7}}, {{8}}) == relation::foreign);
+  CHECK(relate(history{{7}}, history{{8}}) == relation::foreign);
+}
+
+TEST_CASE("a timeline continues under a new history id, but not under another restore id") {
+  const lineage restored{{7}, "first"};
+  const auto child = restored.history.child(8, 1);
+  CHECK(relate(restored, lineage{child, "first"}) == relation::same);
+  CHECK(relate(restored, lineage{child, "second"}) == relation::fork);
+  CHECK(relate(restored, lineage{{9}, "first"}) == relation::foreign);
+  CHECK(relate(restored, lineage{{}, "first"}) == relation::same);
+  CHECK(relate(restored, lineage{{}, "drill:first"}) == relation::unknown);
 }
 
 TEST_CASE("transactions without an epoch id prove no kinship") {

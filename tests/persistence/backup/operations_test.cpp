@@ -84,7 +84,7 @@ TEST_CASE_FIXTURE(operated_node, "a later restore has a higher epoch and another
   const persistence::scratch beside;
   const persistence::scratch second;
   const auto restore_into = [&](const std::filesystem::path& directory, const std::string& mark) {
-    return ensemble_restore(env, {.into = {directory}, .mark = mark}).execute().mark;
+    return ensemble_restore(env, {.into = {directory}, .mark = mark}).execute().mark.text();
   };
   restore_into(beside.path, restore_into(first.path, ""));
   restore_into(second.path, "");

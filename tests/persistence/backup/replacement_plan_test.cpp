@@ -122,15 +122,15 @@ TEST_CASE_FIXTURE(planned_ensemble, "only a node of the serving quorum may resto
 }
 
 TEST_CASE("a restore id is printed as it was parsed") {
-  const auto id = parse_restore_id("drill:1a2b3c4d-in-2-at-0x100000005-epoch-1001");
+  const auto id = restore_id("drill:1a2b3c4d-in-2-at-0x100000005-epoch-1001");
   CHECK(id.drill);
   CHECK(id.series == 2);
   CHECK(id.zxid == make_zxid(1, 5));
   CHECK(id.epoch == 1001);
   for (const auto& text : {id.text(), std::string("made-in-a-hurry"), std::string("up-at-7"), std::string()})
-    CHECK(parse_restore_id(text).text() == text);
-  CHECK_FALSE(parse_restore_id("up-at-7").zxid);
-  CHECK_THROWS_AS(parse_restore_id("1a2b3c4d-epoch-"), invalid_request);
+    CHECK(restore_id(text).text() == text);
+  CHECK_FALSE(restore_id("up-at-7").zxid);
+  CHECK(restore_id("1a2b3c4d-epoch-").has_malformed_epoch());
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ TEST_CASE(
       is_cut_off(seeded.d, second, start_node);
       const auto opened = start_node(seeded.d);
       const auto mark = *files_on(seeded.d).mark;
-      outcomes.insert(mark);
+      outcomes.insert(mark.text());
       REQUIRE(opened.healing.empty());
       REQUIRE(opened.log->state().last == (mark == "new" ? make_zxid(7, 1) : make_zxid(1, 5)));
       if (mark != "new") continue;

@@ -106,7 +106,7 @@ void require_no_drill(const backup_place& place) {
   const auto data = place.configured_data();
   if (data.empty()) return;
   try {
-    if (!persistence::read_directory(data).is_drill()) return;
+    if (!persistence::read_directory(data).mark->drill) return;
   } catch (const std::runtime_error& e) {
     complain(std::string("cannot tell whether this node belongs to a restore drill: ") + e.what());
     return;

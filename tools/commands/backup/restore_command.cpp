@@ -8,7 +8,6 @@
 #include "actors/operations/status/lifecycle.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/operations/ensemble_restore.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/log/high_water.hpp"
@@ -89,10 +88,10 @@ void restore_nodes(const restore_options& o, const backup::ensemble_restore& ope
   print_restore_point(result.point);
   for (const auto& directory : created) give_to_service_user(directory, o.place);
   std::cout << "This data founds a new ensemble. It cannot join the ensemble that was backed up.\n";
-  if (backup::is_drill(result.mark)) std::cout << "This is a drill: the restored ensemble never writes backups.\n";
-  std::cout << "On another machine: the same with --restore-id=" << result.mark << ", or an empty data-dir\n";
+  if (result.mark.drill) std::cout << "This is a drill: the restored ensemble never writes backups.\n";
+  std::cout << "On another machine: the same with --restore-id=" << result.mark.text() << ", or an empty data-dir\n";
   // Scripts that were written for earlier releases find the id by this name.
-  std::cout << "Earlier releases call that option --mark=" << result.mark << ", which still works.\n";
+  std::cout << "Earlier releases call that option --mark=" << result.mark.text() << ", which still works.\n";
 }
 
 /// A standalone node has no peer port. A new session is a write.

@@ -5,16 +5,21 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "schema/ids.hpp"
 
-namespace troupe::backup {
+namespace troupe::zab {
 
 /// Zxids are signed, and the new ensemble needs room for its own elections.
 inline constexpr epoch_t highest_first_epoch = 0x7ff00000;
 
 struct restore_id {
+  restore_id() = default;
+  /// Files, manifests and Hellos have the text. Any text is an id, whose text() is the same again: a malformed part stays in the name.
+  restore_id(const std::string& text);
+  restore_id(const char* text) : restore_id(std::string(text)) {}
+
+  /// It is part of the id, because the id also reaches the nodes that join with an empty data directory.
   bool drill = false;
   std::string name{};
   /// The counter of the series. After a fork, a zxid alone no longer names one transaction.
@@ -24,9 +29,9 @@ struct restore_id {
   std::optional<epoch_t> epoch{};
 
   std::string text() const;
+  bool empty() const { return *this == restore_id(); }  ///< no restore or recovery has begun the history
+  bool has_malformed_epoch() const;
+  bool operator==(const restore_id&) const = default;
 };
 
-/// The result's text() is `text` again. Throws invalid_request if the text has an epoch that is not valid.
-restore_id parse_restore_id(std::string_view text);
-
-}  // namespace troupe::backup
+}  // namespace troupe::zab
