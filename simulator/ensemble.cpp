@@ -445,7 +445,7 @@ void ensemble::start(node_id id) {
     world_.count(opened.damaged.empty() ? "damage healed at start" : "damaged records wanted");
     world_.trace([&] { return "node " + std::to_string(id) + " heals: " + opened.healing; });
   }
-  const bool awaits_data = opened.lost || persistence::read_directory(file.data_dir / "damaged", files).wants_resync;
+  const bool awaits_data = opened.lost || persistence::was_given_up(file.data_dir / "damaged", files);
   if (auto s = opened.log->state(); awaits_data && s.last == 0 && s.accepted_epoch == 0) {
     on_emptied(n);
   }

@@ -137,13 +137,6 @@ void take_from_member(const directory_state& found, node_id self, medium& on) {
   if (*found.borrowed_from == self) mark_original(found.path, on);
 }
 
-/// The request stays with the data that it has given up. It is written anew there, because root may have created it.
-void end_resync_request(const std::filesystem::path& directory, volume& on) {
-  on.make_directory(directory / "damaged");
-  on.replace(directory / "damaged" / resync_file, "");
-  on.move(directory / resync_file, {});
-}
-
 /// The stores have an identity of their own, so that one which was swapped for another node's is known.
 void identify_stores(const directory_state& found, const storage_settings& s, medium& on) {
   for (const auto& [part, owner] : {std::pair("log", *found.log_owner), std::pair("state", *found.state_owner)}) {
@@ -235,6 +228,8 @@ storage open_storage(const storage_settings& s, volume& on) {
   const auto plan = check_and_plan(found, s, on);
   if (plan.releases_origin) on.move(s.directory / origin_file, {});
   if (plan.takes_from_member) take_from_member(found, s.self, on);
+  // Every start with peers writes this file, but a resync may come before the first.
+  if (found.wants_resync && !*found.origin) write_origin(s.directory, {}, on);
   if (!plan.reason_to_repair.empty())
     out.healing = set_stores_aside(s.directory, plan.reason_to_repair, plan.more_to_set_aside, on);
   out.warning = check_free_space(s.directory, on.free_bytes(s.directory), s.min_free_bytes, plan.has_data);
@@ -242,7 +237,7 @@ storage open_storage(const storage_settings& s, volume& on) {
     append_item(out.warning, "; ",
                 s.directory.string() + ": was copied from " + found.owner_text() + ", and now belongs to this node");
   if (plan.writes_identity) write_identity(s.directory, s.ensemble, s.self, on);
-  if (found.wants_resync) end_resync_request(s.directory, on);
+  if (found.wants_resync) on.move(s.directory / resync_file, {});
   open_stores_or_heal(s, on, out);
   complete_small_files(s, on, out);
   load_commit_point(s, on, out);

@@ -103,7 +103,9 @@ std::string set_stores_aside(const std::filesystem::path& directory, const std::
   }
   // Also when an earlier start wrote the note: it may not be durable, or not readable.
   write_note(directory / repair_file, static_cast<char>(at), why, on);
-  for (const auto* name : more) on.move(directory / name, at == step::moving ? directory / "damaged" / name : "");
+  // After a repair these files still describe the stores in DIR/damaged, and after a resync they do not.
+  const bool keeps_more = at == step::moving || !was_given_up(directory / "damaged", on);
+  for (const auto* name : more) on.move(directory / name, keeps_more ? directory / "damaged" / name : "");
   finish_moving(directory, at == step::moving, on);
   return why + ": this node has set its log and checkpoint aside, in " + (directory / "damaged").string() +
          ", and copies the data from its peers. It does not vote until then; no action is needed";
@@ -145,7 +147,11 @@ void open_stores_or_heal(const storage_settings& s, volume& on, storage& out) {
   if (!is_repairing) return;
   if (out.log->state().current_epoch != 0) return on.move(note, {});
   // Data that the operator has given up is not lost, and must not keep the node from taking that of a restored peer.
-  out.lost = !read_directory(s.directory / "damaged", on).wants_resync;
+  out.lost = !was_given_up(s.directory / "damaged", on);
+}
+
+bool was_given_up(const std::filesystem::path& damaged, medium& on) {
+  return read_directory(damaged, on).origin->has_value();
 }
 
 std::filesystem::path crash_note_of(const std::filesystem::path& directory) { return directory / crash_file; }

@@ -27,6 +27,9 @@ std::string set_stores_aside(const std::filesystem::path& directory, const std::
 /// open_stores, and what is told above. Fills in `lost`, `damaged` and `healing`.
 void open_stores_or_heal(const storage_settings&, volume&, storage&);
 
+/// A repair sets aside only the stores, but a resync also the files that say whose they are.
+bool was_given_up(const std::filesystem::path& damaged, medium&);
+
 /// To be created by a node that dies of a signal.
 std::filesystem::path crash_note_of(const std::filesystem::path& directory);
 

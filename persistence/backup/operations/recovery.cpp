@@ -9,6 +9,7 @@
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"
+#include "persistence/repair/healing.hpp"
 
 namespace troupe::backup {
 
@@ -111,11 +112,11 @@ void recovery::survey_data(const persistence::survivors& all, const progress& to
       if (one.has_log && one.last > newest.last) data_.superseded.push_back(one);
     const auto identified = std::ranges::find_if(all.list(), [](const auto& one) { return one.ensemble_id != 0; });
     if (identified != all.list().end()) data_.origin.history = identified->history;
-    const auto files_in = [&](const auto& data) { return persistence::read_directory(data, env_.medium_of(data)); };
-    const auto own = files_in(newest.directory);
-    // A repair sets aside only the stores, but a resync also the files that say whose they are.
-    const bool has_only_stores = newest.directory.filename() == "damaged" && own.mark->empty() && !*own.origin;
-    data_.origin.mark = has_only_stores ? *files_in(newest.directory.parent_path()).mark : *own.mark;
+    const auto& stores = newest.directory;
+    const bool has_only_stores =
+        stores.filename() == "damaged" && !persistence::was_given_up(stores, env_.medium_of(stores));
+    const auto owner = has_only_stores ? stores.parent_path() : stores;
+    data_.origin.mark = *persistence::read_directory(owner, env_.medium_of(owner)).mark;
     data_.parent = data_.origin.history.id != 0 ? data_.origin.history : newest.history;
     for (const auto& one : all.list())
       if (data_.parent.id == 0 && one.history.id != 0) data_.parent = one.history;

@@ -5,6 +5,7 @@
 #include "persistence/directory/founding.hpp"
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/directory/small_files.hpp"
+#include "persistence/repair/healing.hpp"
 
 using namespace troupe;
 using namespace troupe::sim;
@@ -96,6 +97,28 @@ TEST_CASE("after a power failure in a restore into an empty directory, a node re
     REQUIRE(*files_on(seeded.d).mark == "new");
   }
   CHECK(refusals != 0);
+}
+
+TEST_CASE("a resync leaves no file of its own, and ends the loss of data until the next corruption") {
+  const auto directory = one_of_three().directory;
+  disk device{std::mt19937_64(1)};
+  const auto corrupt = [&] {
+    persistence::note_damage(directory, persistence::damage::beyond_mending, device.medium());
+  };
+  SUBCASE("before the first start") {}
+  SUBCASE("during a repair") {
+    start_node(device);
+    corrupt();
+    REQUIRE(start_node(device).lost);
+  }
+  device.medium().replace(directory / persistence::resync_file, "");
+  CHECK_FALSE(start_node(device).lost);
+  CHECK_FALSE(start_node(device).lost);
+  CHECK_FALSE(files_on(device, directory / "damaged").wants_resync);
+  const std::vector<zab::persist_op> enters_epoch{zab::set_accepted_epoch{1}, zab::set_current_epoch{1}};
+  start_node(device).log->write(enters_epoch);
+  corrupt();
+  CHECK(start_node(device).lost);
 }
 
 TEST_CASE("after a power failure in a resync, a node belongs to no ensemble, and has its old data aside") {
