@@ -13,7 +13,7 @@
 #include "actors/mirror/protocol/machine.hpp"
 #include "actors/mirror/protocol/recopy.hpp"
 #include "actors/mirror/zookeeper_socket.hpp"
-#include "actors/zkclient/client.hpp"
+#include "actors/zkclient/four_letter_words.hpp"
 #include "cluster/tree/tree_sum.hpp"
 #include "cluster/tree/znode.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -243,8 +243,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
 void recopy_if_requested(const node_config& config) {
   // Of ZooKeeper's servers, only the leader listens at its quorum port.
   const auto is_leader_reachable = [&] {
-    return std::ranges::any_of(parse_mirror_servers(config.mirror_servers),
-                               [](const endpoint& server) { return zkclient::client::is_listening(server.text()); });
+    return zkclient::find_listener(parse_mirror_servers(config.mirror_servers)).has_value();
   };
   const auto warning = mirror::handle_recopy_request(config.data_dir, is_leader_reachable);
   if (!warning.empty()) spdlog::warn(warning);

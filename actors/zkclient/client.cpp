@@ -1,23 +1,13 @@
 #include "actors/zkclient/client.hpp"
 
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
-#include <cstring>
-#include <memory>
 #include <utility>
 
 #include "actors/io/tls_client.hpp"
-#include "base/socket_address.hpp"
 #include "base/text.hpp"
 #include "schema/zookeeper_records.hpp"
 
@@ -25,7 +15,7 @@ namespace troupe::zkclient {
 
 namespace {
 
-constexpr int connect_timeout_s = 5;
+constexpr int connect_timeout_ms = 5000;
 /// Requests that wait for their answers: enough to keep a server busy, and no more than it lets a client have.
 constexpr std::size_t most_waiting = 500;
 constexpr std::size_t send_at_once = 32 << 10;
@@ -48,12 +38,6 @@ client_options with_digests(const std::string& servers, const std::vector<std::s
   result.servers = servers;
   for (const auto& one : identities) result.identities.push_back({"digest", one});
   return result;
-}
-
-void set_timeout(const unique_fd& socket, int seconds) {
-  const timeval timeout{seconds, 0};
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
 }
 
 void empty_body(jute::writer&) {}
@@ -80,10 +64,8 @@ client::client(client_options options) : options_(std::move(options)) {
   throw connection_lost(problems.empty() ? "no server was specified" : problems);
 }
 
-client::client(unique_fd socket, client_options options)
-    : options_(std::move(options)), socket_(std::move(socket)), server_(options_.servers) {
-  ::fcntl(socket_.get(), F_SETFL, ::fcntl(socket_.get(), F_GETFL) & ~O_NONBLOCK);
-  set_timeout(socket_, options_.reply_timeout_s);
+client::client(unique_fd socket, client_options options) : options_(std::move(options)), server_(options_.servers) {
+  adopt(std::move(socket));
   open_session();
 }
 
@@ -99,10 +81,7 @@ client::~client() {
   leave();
 }
 
-void client::leave() {
-  secured_ = nullptr;
-  socket_.reset();
-}
+void client::leave() { socket_.reset(); }
 
 void client::lose(const std::string& why) {
   leave();
@@ -113,7 +92,19 @@ void client::lose(const std::string& why) {
   throw connection_lost(server_ + ": " + why);
 }
 
-void client::connect(const std::string& server) {
+void client::lose(const socket_error& failure) {
+  if (failure.number != EINTR) lose(failure.what());
+  leave();  // Nobody takes the answers that are still to come.
+  throw interrupted();
+}
+
+void client::adopt(unique_fd socket) {
+  const auto silence = "does not answer: no reply in " + std::to_string(options_.reply_timeout_s) + " s";
+  socket_.emplace(std::move(socket),
+                  connection::wait_limit{options_.reply_timeout_s * 1000, silence, INT64_MAX, options_.interrupted});
+}
+
+void client::connect(const std::string& server) try {
   const auto colon = server.rfind(':');
   if (colon == std::string::npos || colon == 0 || colon + 1 == server.size())
     throw std::runtime_error("'" + server + "' is not HOST:PORT");
@@ -121,40 +112,14 @@ void client::connect(const std::string& server) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);  // IPv6
   server_ = server;
   host_ = host;
-  std::uint16_t port = 0;
-  const auto* end = server.data() + server.size();
-  const auto parsed = std::from_chars(server.data() + colon + 1, end, port);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) lose("the port is not a number from 1 to 65535");
-  const auto found = resolve_host(host, port);
-  if (found.addresses.empty()) lose(found.error);
-  int error = 0;
-  for (const auto& address : found.addresses) {
-    socket_.reset(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (!socket_) {
-      error = errno;
-      continue;
-    }
-    set_timeout(socket_, connect_timeout_s);
-    if (::connect(socket_.get(), address.get(), address.size) == 0) {
-      set_timeout(socket_, options_.reply_timeout_s);
-      const int at_once = 1;
-      ::setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
-      if (!options_.tls.authorities.empty()) start_tls(host);
-      return;
-    }
-    error = errno == EINPROGRESS ? ETIMEDOUT : errno;
-    leave();
-  }
-  lose(std::strerror(error));
-}
-
-void client::start_tls(const std::string& host) {
-  const auto context = io::tls_client_context(options_.tls.authorities, options_.tls.certificate, {});
-  secured_ = std::make_unique<io::tls_stream>(*context, socket_.get(), io::tls_stream::side::dials);
-  const auto now = secured_->shake_hands();  // the socket waits as long as it may
-  if (now == io::tls_stream::progress::failed) lose(std::string(secured_->trouble()));
-  if (now != io::tls_stream::progress::done) lose("does not answer: check that this is its TLS port");
-  if (!secured_->is_for(host)) lose("its certificate is for " + secured_->names_of_other_end() + ", not for " + host);
+  const auto port = parse_integer<std::uint16_t>(server.substr(colon + 1));
+  if (!port) lose("the port is not a number from 1 to 65535");
+  adopt(connect_to(resolve_host(host, *port), connect_timeout_ms));
+  if (options_.tls.authorities.empty()) return;
+  const auto& tls = socket_->start_tls(*io::tls_client_context(options_.tls.authorities, options_.tls.certificate, {}));
+  if (!tls.is_for(host)) lose("its certificate is for " + tls.names_of_other_end() + ", not for " + host);
+} catch (const socket_error& e) {
+  lose(e);
 }
 
 void client::open_session() {
@@ -213,46 +178,32 @@ bool client::add_identity(const client_options::identity& who) {
   return error == zk::err::ok;
 }
 
-void client::flush() {
+connection& client::connected() {
+  if (!socket_) throw connection_lost(server_ + ": the connection was lost");
+  return *socket_;
+}
+
+void client::flush() try {
   if (unsent_.empty()) return;
-  const auto unsent = std::exchange(unsent_, {});
-  std::string_view bytes = unsent;
   last_sent_ = clock::now();
-  while (!bytes.empty()) {
-    const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
-    const auto n =
-        secured_ ? secured_->write(&part, 1) : ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
-    if (n <= 0) lose(std::string("the connection broke: ") + std::strerror(errno));
-    bytes.remove_prefix(static_cast<std::size_t>(n));
-  }
+  connected().send(std::exchange(unsent_, {}));
+} catch (const socket_error& e) {
+  lose(e);
 }
 
-void client::receive() {
-  do receive_some();
-  while (secured_ && secured_->has_more());
-}
-
-void client::receive_some() {
+void client::receive() try {
   std::array<char, receive_at_once> piece;
-  const auto n =
-      secured_ ? secured_->read(piece.data(), piece.size()) : ::recv(socket_.get(), piece.data(), piece.size(), 0);
-  if (n < 0 && errno == EINTR) {
-    if (!options_.interrupted || !options_.interrupted()) return;
-    leave();  // nobody takes the answers that are still to come
-    throw interrupted();
-  }
-  // With TLS, the last reply and the close come in one `receive`. The next one reports the close.
-  if (n == 0 && has_frame()) return;
-  if (n == 0) lose("closed the connection: the server is not serving, or refused a request");
-  if (n < 0 && secured_ && errno == EPROTO) lose(std::string(secured_->trouble()));
-  if (n < 0)
-    lose("does not answer: " +
-         (errno == EAGAIN ? "no reply in " + std::to_string(options_.reply_timeout_s) + " s" : std::strerror(errno)));
-  last_heard_ = clock::now();
-  received_.erase(0, std::exchange(taken_, 0));
-  received_.append(piece.data(), static_cast<std::size_t>(n));
+  do {
+    const auto size = connected().receive(piece.data(), piece.size());
+    // With TLS, the last reply and the close come in one `receive`. The next one reports the close.
+    if (size == 0 && has_frame()) return;
+    if (size == 0) lose("closed the connection: the server is not serving, or refused a request");
+    last_heard_ = clock::now();
+    received_.erase(0, std::exchange(taken_, 0));
+    received_.append(piece.data(), size);
+  } while (socket_->has_more());
+} catch (const socket_error& e) {
+  lose(e);
 }
 
 bool client::has_frame() const {
@@ -304,7 +255,7 @@ void client::take_frame() {
 }
 
 void client::send(zk::op op, const std::function<void(jute::writer&)>& body, answer then) {
-  if (!socket_) throw connection_lost(server_ + ": the connection was lost");
+  connected();
   while (waiting_.size() >= most_waiting) take_frame();
   queue_request(++last_xid_, op, body);
   waiting_.push_back(std::move(then));
@@ -347,7 +298,7 @@ bool client::idle(std::chrono::milliseconds most, int other) {
     if (now - last_heard_ > 2 * ping_after) lose("stopped responding");
     if (now - last_sent_ >= ping_after) send_ping();
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(end, last_sent_ + ping_after) - now);
-    std::array<pollfd, 2> waited{{{socket_.get(), POLLIN, 0}, {other, POLLIN, 0}}};
+    std::array<pollfd, 2> waited{{{connected().fd(), POLLIN, 0}, {other, POLLIN, 0}}};
     const int ready = ::poll(waited.data(), waited.size(), static_cast<int>(std::max<std::int64_t>(left.count(), 0)));
     if (ready < 0) return false;  // a signal
     if (waited[1].revents != 0) return true;

@@ -6,15 +6,14 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "actors/io/tls_stream.hpp"
+#include "actors/zkclient/connection.hpp"
 #include "actors/zkclient/sasl_login.hpp"
-#include "base/unique_fd.hpp"
 #include "schema/jute.hpp"
 #include "schema/zookeeper.hpp"
 
@@ -85,8 +84,6 @@ class client {
   /// Sends a four-letter word, or other bytes that need no session, to the one server in `options.servers`. Returns all that
   /// the server sends before it closes the connection.
   static std::string ask_once(client_options options, std::string_view bytes);
-  /// True if something accepts a TCP connection at "host:port". Nothing is sent.
-  static bool is_listening(const std::string& server);
 
   using answer = std::function<void(zk::err, jute::reader& body)>;
   /// Answers come in the order of the requests, during later calls of this and of `wait`; they must not send. If one throws,
@@ -120,22 +117,22 @@ class client {
   using clock = std::chrono::steady_clock;
 
   void connect(const std::string& server);
-  void start_tls(const std::string& host);
+  void adopt(unique_fd);
   void open_session();
   std::string exchange_sasl_token(const std::string&);
   void queue_request(std::int32_t xid, zk::op, const std::function<void(jute::writer&)>& body);
   void send_ping();
   [[noreturn]] void lose(const std::string& why);
+  [[noreturn]] void lose(const socket_error&);
+  connection& connected();  ///< throws connection_lost
   void flush();
   void receive();
-  void receive_some();
   bool has_frame() const;
   std::string read_frame();
   void take_frame();
 
   client_options options_;
-  unique_fd socket_;
-  std::unique_ptr<io::tls_stream> secured_;  ///< null: it is open
+  std::optional<connection> socket_;
   std::string server_;
   std::string host_;
   bool read_only_ = false;

@@ -1,51 +1,19 @@
 #include "actors/zkclient/four_letter_words.hpp"
 
 #include <openssl/ssl.h>
-#include <poll.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
-#include <system_error>
+#include <future>
 
 #include "actors/io/tls_client.hpp"
-#include "actors/io/tls_stream.hpp"
-#include "base/socket_address.hpp"
-#include "base/unique_fd.hpp"
+#include "base/clock.hpp"
 
 namespace troupe::zkclient {
 
 namespace {
 
-using steady = std::chrono::steady_clock;
-
 constexpr int max_connect_ms = 5000;
-
-bool ready(int fd, short events, steady::time_point deadline) {
-  for (;;) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - steady::now()).count();
-    if (left <= 0) return false;
-    pollfd polled{fd, events, 0};
-    const int count = ::poll(&polled, 1, static_cast<int>(left));
-    if (count >= 0 || errno != EINTR) return count == 1;
-  }
-}
-
-/// Returns 0, or the error number.
-int connect_in_time(int fd, const socket_address& to, steady::time_point deadline) {
-  if (::connect(fd, to.get(), to.size) == 0) return 0;
-  if (errno != EINPROGRESS) return errno;
-  deadline = std::min(deadline, steady::now() + std::chrono::milliseconds(max_connect_ms));
-  if (!ready(fd, POLLOUT, deadline)) return ETIMEDOUT;
-  int failed = 0;
-  socklen_t size = sizeof failed;
-  return ::getsockopt(fd, SOL_SOCKET, SO_ERROR, &failed, &size) == 0 ? failed : errno;
-}
-
-struct word_failure : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
 
 std::shared_ptr<SSL_CTX> tls_context_for(const word_port& port) {
   if (!port.tls.authorities.empty()) return io::tls_client_context(port.tls.authorities, port.tls.certificate, {});
@@ -56,92 +24,67 @@ std::shared_ptr<SSL_CTX> tls_context_for(const word_port& port) {
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_NONE, nullptr);
     return context;
   } catch (const std::runtime_error& e) {
-    throw word_failure(e.what());
+    throw socket_error(e.what());
   }
 }
 
 void check_server_certificate(const io::tls_stream& stream, const word_port& port) {
   const auto* presented = SSL_get0_peer_certificate(stream.ssl());
-  if (presented == nullptr) throw word_failure("it has presented no certificate");
+  if (presented == nullptr) throw socket_error("it has presented no certificate");
   const auto* own = SSL_CTX_get0_certificate(SSL_get_SSL_CTX(stream.ssl()));
   if (port.node_tls && own != nullptr && X509_cmp(presented, own) == 0) return;
   if (const auto result = SSL_get_verify_result(stream.ssl()); result != X509_V_OK)
-    throw word_failure(std::string("its certificate is not trusted: ") + X509_verify_cert_error_string(result));
+    throw socket_error(std::string("its certificate is not trusted: ") + X509_verify_cert_error_string(result));
   if (stream.is_for(port.where.host) || (!port.other_name.empty() && stream.is_for(port.other_name))) return;
-  throw word_failure("its certificate is for " + stream.names_of_other_end() + ", not for " + port.where.host);
+  throw socket_error("its certificate is for " + stream.names_of_other_end() + ", not for " + port.where.host);
 }
 
-void handshake_in_time(io::tls_stream& stream, int fd, steady::time_point deadline) {
-  using progress = io::tls_stream::progress;
-  for (auto now = stream.shake_hands(); now != progress::done; now = stream.shake_hands()) {
-    if (now == progress::failed) throw word_failure("the TLS handshake failed: " + stream.trouble());
-    if (!ready(fd, now == progress::wants_read ? POLLIN : POLLOUT, deadline))
-      throw word_failure("the TLS handshake timed out");
-  }
-}
-
-std::string transfer_problem(const io::tls_stream* secured) {
-  return secured != nullptr && errno == EPROTO ? secured->trouble() : std::generic_category().message(errno);
-}
-
-std::string converse(int fd, const word_port& port, std::string word, steady::time_point deadline,
-                     std::size_t max_answer_bytes) {
-  const auto context = tls_context_for(port);
-  std::unique_ptr<io::tls_stream> secured;
-  if (context) {
-    secured = std::make_unique<io::tls_stream>(*context, fd, io::tls_stream::side::dials);
-    handshake_in_time(*secured, fd, deadline);
-    check_server_certificate(*secured, port);
-  }
-  const iovec part{word.data(), word.size()};
-  const auto sent = secured ? secured->write(&part, 1) : ::send(fd, word.data(), word.size(), MSG_NOSIGNAL);
-  if (sent != static_cast<ssize_t>(word.size())) throw word_failure(transfer_problem(secured.get()));
+std::string converse(connection& server, const word_port& port, const std::string& word, std::size_t max_answer_bytes) {
+  if (const auto context = tls_context_for(port)) check_server_certificate(server.start_tls(*context), port);
+  server.send(word);
   std::string answer;
   std::vector<char> buffer(64 << 10);
-  while (answer.size() < max_answer_bytes && ((secured && secured->has_more()) || ready(fd, POLLIN, deadline))) {
-    const auto n = secured ? secured->read(buffer.data(), buffer.size()) : ::recv(fd, buffer.data(), buffer.size(), 0);
-    if (n == 0) return answer;  // the node closes the connection after its answer
-    if (n < 0 && errno == ECONNRESET && !answer.empty()) return answer;
-    if (n > 0)
-      answer.append(buffer.data(), static_cast<std::size_t>(n));
-    else if (errno != EAGAIN && errno != EINTR)
-      throw word_failure(transfer_problem(secured.get()));
+  try {
+    while (const auto size = server.receive(buffer.data(), buffer.size()))
+      if (answer.append(buffer.data(), size).size() >= max_answer_bytes) throw socket_error("its answer is too long");
+  } catch (const socket_error& e) {
+    if (e.number != ECONNRESET || answer.empty()) throw;
   }
-  throw word_failure(answer.size() < max_answer_bytes ? "the request timed out" : "its answer is too long");
-}
-
-unique_fd probe_socket(const socket_address& to) {
-  return unique_fd(::socket(to.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  return answer;
 }
 
 }  // namespace
 
 word_result exchange_word(const word_port& port, const std::string& word, int timeout_ms,
                           std::size_t max_answer_bytes) {
-  const auto deadline = steady::now() + std::chrono::milliseconds(timeout_ms);
+  const auto deadline_ms = steady_clock_ms() + timeout_ms;
   std::string problem = "the host name cannot be resolved";
   for (const auto& address : resolve_host(port.where.host, port.where.port).addresses) {
-    const auto socket = probe_socket(address);
-    if (const int error = socket ? connect_in_time(socket.get(), address, deadline) : errno; error != 0) {
-      problem = std::generic_category().message(error);
-      continue;
-    }
     try {
-      return {converse(socket.get(), port, word, deadline, max_answer_bytes), {}};
-    } catch (const word_failure& e) {
+      const auto connect_ms = std::min<std::int64_t>(deadline_ms - steady_clock_ms(), max_connect_ms);
+      connection server(connect_to({{address}, {}}, connect_ms), {timeout_ms, "the request timed out", deadline_ms});
+      return {converse(server, port, word, max_answer_bytes), {}};
+    } catch (const socket_error& e) {
       problem = e.what();
     }
   }
   return {std::nullopt, problem};
 }
 
-bool accepts_connections(const endpoint& where, int timeout_ms) {
-  for (const auto& address : resolve_host(where.host, where.port).addresses) {
-    const auto deadline = steady::now() + std::chrono::milliseconds(timeout_ms);
-    const auto socket = probe_socket(address);
-    if (socket && connect_in_time(socket.get(), address, deadline) == 0) return true;
-  }
+bool accepts_connections(const endpoint& where, int timeout_ms) try {
+  return static_cast<bool>(connect_to(resolve_host(where.host, where.port), std::min(timeout_ms, max_connect_ms)));
+} catch (const socket_error&) {
   return false;
+}
+
+std::optional<endpoint> find_listener(const std::vector<endpoint>& addresses) {
+  std::vector<std::future<bool>> tried;
+  tried.reserve(addresses.size());
+  for (const auto& address : addresses)
+    tried.push_back(std::async(std::launch::async, accepts_connections, address, max_connect_ms));
+  for (std::size_t i = 0; i < tried.size(); ++i)
+    if (tried[i].get()) return addresses[i];
+  return std::nullopt;
 }
 
 std::string client::ask_once(client_options options, std::string_view bytes) {
@@ -154,12 +97,6 @@ std::string client::ask_once(client_options options, std::string_view bytes) {
   if (result.answer->empty())
     throw connection_lost(options.servers + ": closed the connection: the server is not serving, or refused a request");
   return std::move(*result.answer);
-}
-
-bool client::is_listening(const std::string& server) {
-  const auto address = parse_endpoint(server);
-  if (!address) throw std::runtime_error("'" + server + "' is not HOST:PORT");
-  return accepts_connections(*address, max_connect_ms);
 }
 
 }  // namespace troupe::zkclient

@@ -35,5 +35,7 @@ word_result exchange_word(const word_port&, const std::string& word, int timeout
 
 /// Sends nothing.
 bool accepts_connections(const endpoint&, int timeout_ms);
+/// The first of the addresses that accepts connections. They are tried at the same time.
+std::optional<endpoint> find_listener(const std::vector<endpoint>&);
 
 }  // namespace troupe::zkclient

@@ -8,13 +8,13 @@
 #include "actors/mirror/protocol/recopy.hpp"
 #include "actors/operations/migration/advice.hpp"
 #include "actors/operations/migration/cut_over.hpp"
+#include "actors/zkclient/four_letter_words.hpp"
 #include "base/secret_file.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
-#include "tools/migration/running_server.hpp"
 #include "tools/migration/status_text.hpp"
 #include "tools/migration/system_environment.hpp"
 
@@ -211,7 +211,7 @@ int request_recopy(const migrate_options& o) {
   if (!config.mirrors()) throw usage_error("migrate recopy: this node does not have the key `mirror`");
   const std::filesystem::path directory = config.data_dir;
   const auto is_leader_reachable = [&] {
-    return !migration::sign_of_listener(parse_mirror_servers(config.mirror_servers)).empty();
+    return zkclient::find_listener(parse_mirror_servers(config.mirror_servers)).has_value();
   };
   const auto obstacle = mirror::obstacle_to_recopy(directory, is_leader_reachable);
   if (!obstacle.empty()) throw usage_error("migrate recopy: " + obstacle);
