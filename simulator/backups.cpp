@@ -72,7 +72,6 @@ class worker_machine final : public backup::local_directories {
   void record_repository(const std::filesystem::path&, std::uint64_t, std::uint32_t) override {}
   backup::node_files open_node(const std::filesystem::path&) override { return process_.files(); }
   void sync_journal(const std::filesystem::path&) override {}
-  bool is_unclaimed(const std::filesystem::path&) override { return false; }
   std::int64_t now_ms() override { return process_.now_ms(); }
   void sleep_ms(std::int64_t) override {}
   std::uint32_t random() override { return 1; }

@@ -41,8 +41,8 @@ void write_founded_files(const founding& how, const std::function<lineage(state_
   write_owner(where.directory, {.level = level, .is_unassigned = true}, on);
 }
 
-std::filesystem::path found_marked_directory(const founding& how, const std::function<lineage(state_store&)>& fill,
-                                             volume& on) {
+std::filesystem::path found_directory(const founding& how, const std::function<lineage(state_store&)>& fill,
+                                      volume& on) {
   const auto write = [&](const std::filesystem::path& staged) {
     auto in_staged = how;
     in_staged.where.directory = staged;
@@ -52,14 +52,6 @@ std::filesystem::path found_marked_directory(const founding& how, const std::fun
   if (how.replace && has_data_to_set_aside(directory, on)) return replace_data(directory, write, on);
   create_data(directory, write, on);
   return {};
-}
-
-void found_directory(const std::filesystem::path& directory, epoch_t epoch,
-                     const std::function<void(state_store&)>& fill) {
-  found_marked_directory({.where = {.directory = directory}, .epoch = epoch}, [&](state_store& state) {
-    fill(state);
-    return lineage{.history = {system_medium().fresh_id()}};
-  });
 }
 
 }  // namespace troupe::persistence

@@ -25,11 +25,8 @@ struct founding {
 
 /// `fill` writes the checkpoint, which is then read and verified. The files are staged (set_aside.hpp), so an error leaves the
 /// directory as it was. Returns where its old files are, or an empty path if there were none. Throws storage_error.
-std::filesystem::path found_marked_directory(const founding&, const std::function<lineage(state_store&)>& fill,
-                                             volume& = system_volume());
-/// For an import: the data gets a random identity without ancestors.
-void found_directory(const std::filesystem::path& directory, epoch_t epoch,
-                     const std::function<void(state_store&)>& fill);
+std::filesystem::path found_directory(const founding&, const std::function<lineage(state_store&)>& fill,
+                                      volume& = system_volume());
 /// Only writes the files, for a caller that stages them itself.
 void write_founded_files(const founding&, const std::function<lineage(state_store&)>& fill, volume&);
 

@@ -102,19 +102,19 @@ std::unique_ptr<persistence::survivors> command_machine::open_survivors(const st
   return std::make_unique<persistence::survivors>(data, medium, told);
 }
 
-command_machine::path command_machine::create(const backup::new_directory& to, const backup::checkpoint_writer& fill) {
-  if (const auto* root = attached_at(to.path)) {
-    const persistence::founding how{shrunk({.directory = to.path}), to.epoch, to.among_others, to.accepted_epoch,
-                                    to.replace};
-    if (!to.path.has_parent_path()) return persistence::found_marked_directory(how, fill, root->device->medium());
+command_machine::path command_machine::create(const persistence::founding& to, const backup::checkpoint_writer& fill) {
+  if (const auto* root = attached_at(to.where.directory)) {
+    auto how = to;
+    how.where = shrunk(to.where);
+    if (!to.where.directory.has_parent_path()) return persistence::found_directory(how, fill, root->device->medium());
     // A simulated disk has only one lock, which the command holds while it stages new data.
     persistence::write_founded_files(how, fill, root->device->medium());
     return {};
   }
-  const auto settings = small_storage(owners_.at(to.path));
+  const auto settings = small_storage(owners_.at(to.where.directory));
   auto device = new_disk();
   persistence::write_founded_files({settings, to.epoch, to.among_others, to.accepted_epoch}, fill, device->medium());
-  persistence::write_identity(to.path, settings.ensemble, settings.self, device->medium());
+  persistence::write_identity(to.where.directory, settings.ensemble, settings.self, device->medium());
   created_[settings.self] = std::move(device);
   return {};
 }

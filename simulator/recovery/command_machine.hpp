@@ -40,11 +40,10 @@ class command_machine final : public backup::environment {
   persistence::medium& medium_of(const path&) override;
   backup::node_files open_node(const path& data) override { return {data, medium_of(data)}; }
   void sync_journal(const path&) override;
-  bool is_unclaimed(const path&) override { return false; }
   std::unique_ptr<persistence::survivors> open_survivors(const std::vector<path>&, const backup::progress&) override;
   path canonical(const path& data) override { return data; }
   void require_usable(const path&, bool) override {}
-  path create(const backup::new_directory&, const backup::checkpoint_writer&) override;
+  path create(const persistence::founding&, const backup::checkpoint_writer&) override;
   std::int64_t now_ms() override { return wall_start_ms + world_.now_ms() + clock_offset_ms; }
   void sleep_ms(std::int64_t duration) override { pass_time(duration); }
   std::uint32_t random() override { return static_cast<std::uint32_t>(chance_()); }

@@ -20,7 +20,10 @@ void found_at_level(const std::filesystem::path& directory, level_t level) {
   transaction.initChanges(1)[0].setRaiseLevel(level);
   std::vector<tree::applied_change> done;
   db.apply(make_zxid(1, 1), transaction.asReader(), done);
-  found_directory(directory, 1, [&](state_store& to) { to.write(db.take_delta()); });
+  found_directory({{.directory = directory}}, [&](state_store& to) {
+    to.write(db.take_delta());
+    return lineage{{1}};
+  });
 }
 
 }  // namespace

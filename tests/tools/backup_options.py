@@ -105,6 +105,7 @@ class ByHand(OneNode):
         for command, word in (((*restore, *self.server, "--path=/a", "--delete"), "/a/locks: cannot be deleted"),
                               ((*restore, *self.server, "--path=/leader"), "as an ephemeral znode"),
                               ((*restore, f"--into={self.dir}/new", f"--into={self.dir}/./new/"), "twice"),
+                              (("recover", f"--data={self.dir}", f"--into={self.dir}/new", f"--into={self.dir}/new/2"), "overlaps"),
                               ((*restore, f"--into={self.dir}/new", "--timeline", ""), "the value is empty"),
                               ((*now, f"--repository={self.write('', 'file')}/store"), "Not a directory"),
                               ((*now, restore[1], "--s3-kms-key=k"), "--key-file")):

@@ -113,10 +113,9 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   require_older_than_id(all_, base_, request_.mark);
   for (const auto& directory : request_.into) {
     if (!request_.node_runs) env.require_usable(directory, request_.replace);
-    if (request_.mark.empty() ||
-        *persistence::read_directory(directory, env.medium_of(directory)).mark != request_.mark)
-      continue;
-    if (request_.time_is_relative || (request_.replace && !env.is_unclaimed(directory)))
+    const auto files = persistence::read_directory(directory, env.medium_of(directory));
+    if (request_.mark.empty() || *files.mark != request_.mark) continue;
+    if (request_.time_is_relative || (request_.replace && !files.is_unassigned()))
       refuse_reused_mark(request_.mark, "was already used for " + directory.string());
   }
   planned_ms_ = env.now_ms();
@@ -275,7 +274,7 @@ restore_result ensemble_restore::fill(const std::vector<std::filesystem::path>& 
   };
   const auto inherited = inherit_repository(env_, request_.into, true);
   for (const auto& directory : directories) {
-    const auto set_aside = env_.create({directory, replace, epoch_, accepted_epoch_}, write);
+    const auto set_aside = env_.create({{.directory = directory}, epoch_, false, accepted_epoch_, replace}, write);
     if (!set_aside.empty()) std::ranges::replace(logs, directory, set_aside);
     inherited.record_in(env_, directory);
     if (on_written) on_written({directory, set_aside}, result.point);

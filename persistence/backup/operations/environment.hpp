@@ -9,15 +9,6 @@
 
 namespace troupe::backup {
 
-/// A data directory of a new ensemble. See persistence::found_marked_directory.
-struct new_directory {
-  std::filesystem::path path;
-  bool replace = false;  ///< the files of a stopped node are set aside
-  epoch_t epoch = 0;
-  epoch_t accepted_epoch = 0;
-  bool among_others = false;
-};
-
 using checkpoint_writer = std::function<lineage(persistence::state_store&)>;
 
 /// Failures throw persistence::storage_error.
@@ -39,15 +30,13 @@ class environment {
   virtual node_files open_node(const std::filesystem::path&) = 0;
   /// A running node may have written a record that it has not synced yet.
   virtual void sync_journal(const std::filesystem::path&) = 0;
-  /// True if the directory was restored or imported, and no node has started on it.
-  virtual bool is_unclaimed(const std::filesystem::path&) = 0;
   virtual std::unique_ptr<persistence::survivors> open_survivors(const std::vector<std::filesystem::path>&,
                                                                  const progress&) = 0;
   virtual std::filesystem::path canonical(const std::filesystem::path&) = 0;
   /// Throws unless `create` could use the directory.
   virtual void require_usable(const std::filesystem::path&, bool replace) = 0;
   /// Returns where the previous files are, or an empty path. A failure leaves the directory as it was.
-  virtual std::filesystem::path create(const new_directory&, const checkpoint_writer&) = 0;
+  virtual std::filesystem::path create(const persistence::founding&, const checkpoint_writer&) = 0;
 
   virtual std::int64_t now_ms() = 0;
   virtual void sleep_ms(std::int64_t) = 0;

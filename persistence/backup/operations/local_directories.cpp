@@ -23,10 +23,6 @@ void local_directories::sync_journal(const std::filesystem::path& data) {
     persistence::fail_file(name, "sync", errno);
 }
 
-bool local_directories::is_unclaimed(const std::filesystem::path& data) {
-  return persistence::read_directory(data).is_unassigned();
-}
-
 std::unique_ptr<persistence::survivors> local_directories::open_survivors(
     const std::vector<std::filesystem::path>& data, const progress& told) {
   return std::make_unique<persistence::survivors>(data, told);
@@ -41,9 +37,8 @@ void local_directories::require_usable(const std::filesystem::path& data, bool r
   persistence::require_replaceable(data);
 }
 
-std::filesystem::path local_directories::create(const new_directory& to, const checkpoint_writer& fill) {
-  return persistence::found_marked_directory(
-      {{.directory = to.path}, to.epoch, to.among_others, to.accepted_epoch, to.replace}, fill);
+std::filesystem::path local_directories::create(const persistence::founding& to, const checkpoint_writer& fill) {
+  return persistence::found_directory(to, fill);
 }
 
 }  // namespace troupe::backup

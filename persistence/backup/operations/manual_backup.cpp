@@ -6,6 +6,7 @@
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/base_names.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/log/commit_point.hpp"
 
 namespace troupe::backup {
@@ -130,7 +131,7 @@ foreign_lease manual_backup::check_owner() const {
   const auto& admitted = plan_.admitted;
   const bool replaces_owner = admitted.new_timeline || (request_.take_over && !admitted.proven);
   if (!request_.take_over && !needs_lease(admitted)) return {};
-  if (replaces_owner && env_.is_unclaimed(request_.node.data))
+  if (replaces_owner && persistence::read_directory(request_.node.data, *request_.node.on).is_unassigned())
     throw storage_error("the repository has backups of another ensemble, and no node has started on " +
                         request_.node.data.string() + "; start the node first, or name another repository");
   // Without a lease, nothing shows whether the other fork still takes its backups.

@@ -264,7 +264,7 @@ void recovery::execute(const recovery_plan& plan, const progress& told,
   const bool among_others = plan.directories.size() > 1;
   for (const auto& directory : plan.directories) {
     const auto set_aside =
-        env_.create({directory, request_.in_place, plan.epoch, plan.accepted_epoch, among_others}, fill);
+        env_.create({{.directory = directory}, plan.epoch, among_others, plan.accepted_epoch, request_.in_place}, fill);
     plan.repository.record_in(env_, directory);
     if (on_written) on_written({directory, set_aside});
   }

@@ -457,8 +457,8 @@ struct simulated_directories : test_environment {
                                                          const progress& told) override {
     return std::make_unique<persistence::survivors>(data, std::bind_front(&environment::medium_of, this), told);
   }
-  std::filesystem::path create(const new_directory& to, const checkpoint_writer& fill) override {
-    fill(created[to.path]);
+  std::filesystem::path create(const persistence::founding& to, const checkpoint_writer& fill) override {
+    fill(created[to.where.directory]);
     return {};
   }
 };

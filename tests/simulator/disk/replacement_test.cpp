@@ -33,7 +33,7 @@ void replace_by_new_data(disk& device) {
     state.write(delta);
     return persistence::lineage{{0xb}, "new"};
   };
-  persistence::found_marked_directory({.where = one_of_three(), .epoch = 7, .replace = true}, fill, device.medium());
+  persistence::found_directory({.where = one_of_three(), .epoch = 7, .replace = true}, fill, device.medium());
 }
 
 persistence::storage start_node(disk& device) {

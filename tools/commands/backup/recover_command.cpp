@@ -213,6 +213,7 @@ int recover_configured_node(recover_options& o, const node_config& node) {
 }
 
 int recover(recover_options& o) {
+  require_separate_directories(o.into);
   complete_optional_repository(o.place);
   if (o.choice == backup::recovery_choice::repository && !o.place.is_named())
     throw usage_error("recover: --repository=WHERE is missing");

@@ -2,10 +2,7 @@
 
 #include <iostream>
 #include <memory>
-#include <set>
-#include <thread>
 
-#include "actors/operations/status/lifecycle.hpp"
 #include "base/clock.hpp"
 #include "persistence/backup/operations/ensemble_restore.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -157,23 +154,6 @@ void restore_subtree(const restore_options& o, backup::restore_plan plan) {
   print_totals(writes, o.dry_run);
 }
 
-/// Otherwise the restore would fail after it has written the first directory, and before it prints the mark.
-void require_distinct_directories(const std::vector<fs::path>& into) {
-  std::set<fs::path> seen;
-  for (const auto& directory : into) {
-    std::error_code failed;  // The restore itself reports a directory that it cannot use.
-    const auto resolved = fs::weakly_canonical(fs::absolute(directory, failed), failed) / "";
-    if (!failed && !seen.insert(resolved).second)
-      throw usage_error("--into names " + directory.string() + " twice; give each node its own data directory");
-  }
-}
-
-operations::restore_verdict ask_other_members(const restore_options& o, const node_config& node) try {
-  return operations::restore_once(node.membership(), node.id, survey_ensemble(o.ensemble).now.view);
-} catch (const operations::unknown_state& e) {
-  return {.reason = e.what()};
-}
-
 /// `blank`: a node has started on the directory, but has never been part of an ensemble.
 enum class directory_content : std::uint8_t { nothing, blank, restored, other_data, unreadable };
 
@@ -224,7 +204,7 @@ void complete_restore_place(restore_options& o) {
 int restore_command(restore_options& o) {
   complete_restore_place(o);
   for (auto& directory : o.into) directory = node_directory_for(directory, o.place);
-  require_distinct_directories(o.into);
+  require_separate_directories(o.into);
   if (o.once) {
     if (o.ensemble.node.empty())
       throw usage_error("restore: --once needs the node's configuration; give --config-file=FILE");

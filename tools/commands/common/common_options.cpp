@@ -14,6 +14,22 @@ void add_data_option(CLI::App& command, std::filesystem::path& to) {
   command.add_option("--data", to, "the data-dir of a stopped node")->type_name("DATA-DIR")->required();
 }
 
+void require_separate_directories(const std::vector<std::filesystem::path>& into) {
+  std::vector<std::string> seen;
+  for (const auto& directory : into) {
+    if (directory.empty()) throw usage_error("--into is empty: name the data directory of a node");
+    std::error_code failed;  // The command itself reports a directory that it cannot use.
+    const std::string path = std::filesystem::weakly_canonical(std::filesystem::absolute(directory), failed) / "";
+    if (failed) continue;
+    for (const auto& earlier : seen)
+      if (path.starts_with(earlier) || earlier.starts_with(path))
+        throw usage_error("--into names " + directory.string() +
+                          (path == earlier ? " twice" : ", which overlaps " + earlier) +
+                          "; give each node its own data directory");
+    seen.push_back(path);
+  }
+}
+
 CLI::Option* add_path_option(CLI::App& command, std::string& to, const std::string& says) {
   const auto what_is_wrong = [](const std::string& path) {
     return tree::valid_path(path) ? "" : "'" + path + "' is not a znode path such as /app/config";

@@ -22,6 +22,8 @@ void add_ensemble_directory_option(CLI::App&, std::filesystem::path&);
 /// --data=DATA-DIR, which must be there.
 void add_data_option(CLI::App&, std::filesystem::path&);
 
+/// Throws usage_error unless each directory of --into is apart from the others, so that a command does not fail after the first.
+void require_separate_directories(const std::vector<std::filesystem::path>& into);
 /// --path=PATH, which is that of a znode.
 CLI::Option* add_path_option(CLI::App&, std::string&, const std::string& says);
 

@@ -1,5 +1,7 @@
 /// `troupe import`: data from elsewhere.
 
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -14,6 +16,8 @@
 #include "base/printable.hpp"
 #include "base/text.hpp"
 #include "persistence/directory/founding.hpp"
+#include "persistence/directory/set_aside.hpp"
+#include "persistence/store/file_io.hpp"
 #include "persistence/zookeeper/conversion.hpp"
 #include "persistence/zookeeper/files.hpp"
 #include "tools/commands/commands.hpp"
@@ -23,7 +27,6 @@
 #include "tools/commands/data/subtree_restore.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
-#include "tools/migration/import_directories.hpp"
 #include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::tools {
@@ -72,7 +75,13 @@ class local_import final : public migration::import_environment {
 
   void begin_reading() override { stopped_.emplace(servers_); }
   void confirm_stopped(const std::vector<endpoint>& addresses) override { stopped_.value().confirm(addresses); }
-  void require_empty(const std::filesystem::path& directory) override { directories_.add(directory); }
+  void require_empty(const std::filesystem::path& directory) override {
+    persistence::require_foundable(directory);
+    auto existing = std::filesystem::absolute(directory);
+    while (!std::filesystem::exists(std::filesystem::symlink_status(existing))) existing = existing.parent_path();
+    if (!std::filesystem::is_directory(existing)) persistence::fail_file(directory, "create", ENOTDIR);
+    if (::access(existing.c_str(), W_OK | X_OK) != 0) persistence::fail_file(existing, "write", errno);
+  }
 
   zookeeper::server_state read_newest(std::vector<zookeeper::server_history>& ranked) override {
     const auto& first = servers_.front();
@@ -97,8 +106,10 @@ class local_import final : public migration::import_environment {
 
   void create(const std::filesystem::path& directory, epoch_t epoch, const tree::state_delta& checkpoint) override try {
     with_progress("writing", [&](progress_bar& bar) {
-      persistence::found_directory(directory, epoch,
-                                   [&](persistence::state_store& to) { write_checkpoint(checkpoint, to, bar); });
+      persistence::found_directory({{.directory = directory}, epoch}, [&](persistence::state_store& to) {
+        write_checkpoint(checkpoint, to, bar);
+        return zab::lineage{{persistence::system_medium().fresh_id()}};
+      });
     });
     std::cout << directory.string() << ": imported; a node can now start with this data directory\n";
     has_imported_ = true;
@@ -112,7 +123,6 @@ class local_import final : public migration::import_environment {
  private:
   std::vector<zookeeper::server_files> servers_;
   std::optional<migration::stopped_servers> stopped_;
-  migration::import_directories directories_;
   bool has_imported_ = false;
 };
 
@@ -238,6 +248,7 @@ int import_command(const import_options& o) {
     throw usage_error(
         "import: give either --zookeeper=DIR --into=DATA-DIR (ZooKeeper's data for new nodes), or --server=HOST:PORT "
         "(JSON lines for a running ensemble; with --into, that server's tree for new nodes)");
+  require_separate_directories(o.into);
   if (!o.from.data.empty()) return import_zookeeper(o);
   return o.into.empty() ? import_lines(o) : import_server(o);
 }
