@@ -144,12 +144,7 @@ class Automation(harness.CommandTest):
         nodes.down()
         nodes.tool("backup", "now", self.config(1), repository)
         self.assertRegex(nodes.tool(*restore), "(?s)is not from a restore.*already in use")
-        # As on three machines, all nodes have the same client port.
-        nodes.addresses = [(f"127.0.0.{node}", nodes.base_port) for node in nodes.nodes]
-        members = ", ".join('{id = %d, address = "127.0.0.%d:%d"}' % (node, node, nodes.base_port + 500) for node in nodes.nodes)
         for node in nodes.nodes:
-            nodes.write_configuration(node, {"id": node, "data-dir": '"data"', "client-address": f'"127.0.0.{node}"',
-                                             "client-port": nodes.base_port, "members": f"[{members}]"})
             shutil.rmtree(nodes.data(node))
         self.start_and_kill_blank_node_1()
         blank = shutil.copytree(nodes.data(1), nodes.path(1, "blank"), ignore=shutil.ignore_patterns("ballast"))

@@ -1,24 +1,11 @@
 #pragma once
-/// Decisions for supervisors that run the same commands at every start and stop of a node, as Kubernetes does.
+/// Decisions for supervisors that run the same commands at every stop of a node, as Kubernetes does.
 
 #include <cstdint>
-#include <string>
 
 #include "cluster/status/findings.hpp"
 
 namespace troupe::operations {
-
-struct restore_verdict {
-  enum class action : std::uint8_t { restore, skip, wait };
-  action next = action::wait;
-  std::string reason{};
-};
-
-/// `restore --once`, from what the node itself knows. `wait` means that the other nodes must be asked.
-restore_verdict restore_once(const zab::membership& configured, node_id self, bool has_data);
-
-/// An empty node may have lost its disk long after the restore, so it restores only if every other member reports that it is empty too.
-restore_verdict restore_once(const zab::membership& configured, node_id self, const status::ensemble_view&);
 
 /// `status --safe-to-stop --wait`: decides how long a node that is not safe to stop is held.
 class stop_delay {

@@ -223,6 +223,21 @@ replacement_plan plan_replacement(const replacement_input& now, const replacemen
   return plan;
 }
 
+first_restore_plan plan_first_restore(const local_node& here, bool has_data, const ensemble_survey& nodes) {
+  if (has_data) return {"the data directory is already in use"};
+  first_restore_plan plan;
+  for (const auto& member : here.listed.members) {
+    if (member.id == here.id) continue;
+    if (!here.listed.votes(here.id) || (member.id < here.id && here.listed.votes(member.id)))
+      return {"only the voter with the lowest id restores, and this node copies the data from the leader"};
+    const auto* node = nodes.find(member.id);
+    if (node != nullptr && (node->serving || node->offered().last != 0))
+      return {node_list_text({member.id}) + " has data, so the ensemble exists"};
+    if (node == nullptr || node->corrupt) plan.awaited.push_back(member.id);
+  }
+  return plan;
+}
+
 bool are_comparable(const orders::position& nodes, const orders::position& archived) {
   if (conflicts(relate(nodes, archived))) return false;
   if (relate(nodes.origin(), archived.origin()) == relation::same) return true;

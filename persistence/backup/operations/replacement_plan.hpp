@@ -83,6 +83,14 @@ struct replacement_plan {
 /// A refusal throws std::runtime_error, or invalid_request if the operator has to change an option or make a choice.
 replacement_plan plan_replacement(const replacement_input&, const replacement_request&);
 
+struct first_restore_plan {
+  std::string reason_to_skip{};
+  std::vector<node_id> awaited{};  ///< they may have data; without them or a reason to skip, the node restores
+};
+
+/// `restore --once`. An empty node may have lost its disk long after the restore, so every other member must be empty too.
+first_restore_plan plan_first_restore(const local_node&, bool has_data, const ensemble_survey&);
+
 /// True if the zxids tell which of the two has more writes.
 bool are_comparable(const orders::position& nodes, const orders::position& archived);
 

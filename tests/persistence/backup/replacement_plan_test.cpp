@@ -121,6 +121,29 @@ TEST_CASE_FIXTURE(planned_ensemble, "only a node of the serving quorum may resto
   }
 }
 
+TEST_CASE("only the first voter restores once, and only if every member is known to be empty") {
+  const zab::membership members{{{.id = 1, .observer = true}, {.id = 2}, {.id = 3}}};
+  ensemble_survey nodes;
+  const auto verdict = [&](node_id id, bool has_data = false) -> std::string {
+    const auto plan = plan_first_restore({.id = id, .listed = members}, has_data, nodes);
+    if (!plan.awaited.empty()) return node_list_text(plan.awaited);
+    return plan.reason_to_skip.empty() ? "restore" : "skip";
+  };
+  CHECK(verdict(1) == "skip");
+  CHECK(verdict(3) == "skip");
+  CHECK(verdict(2, true) == "skip");
+  CHECK(verdict(2) == "nodes 1, 3");
+  nodes.states.push_back({.id = 1});
+  CHECK(verdict(2) == "node 3");
+  nodes.states.push_back({.id = 3});
+  CHECK(verdict(2) == "restore");
+  nodes.states.back().corrupt = true;
+  CHECK(verdict(2) == "node 3");
+  SUBCASE("its own data") { nodes.states.back().data.last = 1; }
+  SUBCASE("data that an interrupted recovery has set aside") { nodes.states.back().earlier.last = 1; }
+  CHECK(verdict(2) == "skip");
+}
+
 TEST_CASE("a restore id is printed as it was parsed") {
   const auto id = restore_id("drill:1a2b3c4d-in-2-at-0x100000005-epoch-1001");
   CHECK(id.drill);

@@ -173,21 +173,26 @@ directory_content content_of_directory(const fs::path& directory) try {
 }
 
 bool is_first_restore(const restore_options& o, const node_config& node, directory_content content) {
-  using action = operations::restore_verdict::action;
   if (content == directory_content::other_data)
     complain("warning: the data in " + node.data_dir.string() +
              " is not from a restore; to replace it with the backup, stop all nodes, empty their data directories, and "
              "retry");
   const bool has_data = content != directory_content::nothing && content != directory_content::blank;
-  auto verdict = operations::restore_once(node.membership(), node.id, has_data);
-  while (verdict.next == action::wait) {
-    const auto earlier = std::exchange(verdict, ask_other_members(o, node));
-    if (verdict.next != action::wait) break;
-    if (verdict.reason != earlier.reason) complain("waiting, because " + verdict.reason);
-    std::this_thread::sleep_for(std::chrono::seconds(1));
+  command_environment env(o.place);
+  const backup::local_node here{node.id, node.data_dir, node.membership()};
+  auto plan = backup::plan_first_restore(here, has_data, {});
+  for (std::vector<node_id> reported; !plan.awaited.empty(); env.sleep_ms(1000)) {
+    running_nodes channel(node);
+    const auto nodes = backup::reachable_nodes(env, channel).survey(here.listed);
+    plan = backup::plan_first_restore(here, has_data, nodes);
+    if (plan.awaited.empty()) break;
+    if (std::exchange(reported, plan.awaited) == plan.awaited) continue;
+    complain("waiting, because " + backup::node_list_text(reported) + " may have data: start all other members");
+    print_surveyed_nodes(nodes);
+    std::cout.flush();
   }
-  if (verdict.next == action::skip) std::cout << "Nothing was restored: " << verdict.reason << ".\n";
-  return verdict.next == action::restore;
+  if (!plan.reason_to_skip.empty()) std::cout << "Nothing was restored: " << plan.reason_to_skip << ".\n";
+  return plan.reason_to_skip.empty();
 }
 
 /// Beside --repository, a configuration names only the node.
