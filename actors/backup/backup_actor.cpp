@@ -5,7 +5,7 @@
 #include <system_error>
 #include <utility>
 
-#include "actors/backup/archive_file.hpp"
+#include "persistence/backup/ownership/archive_file.hpp"
 #include "persistence/backup/repository/store.hpp"
 
 namespace troupe::actors {
@@ -25,12 +25,12 @@ backup::coordinator make_coordinator(const node_config& config, bool starts_empt
   settings.archive_every_ms = config.backup.log_every_ms;
   backup::saved_record saved;
   try {
-    saved = read_archive_file(config.data_dir);
+    saved = backup::read_archive_file(config.data_dir);
   } catch (const std::exception& e) {
     spdlog::warn(fmt::format("backup: {}; the state is taken from the other nodes and the repository", e.what()));
   }
   // An empty node may join a recovered ensemble. That ensemble numbers its records anew, so it would take this one for newer.
-  if (starts_empty) saved = record_of_repository(saved.record.state.repository_id, saved.record.state.location);
+  if (starts_empty) saved = backup::record_of_repository(saved.record.state.repository_id, saved.record.state.location);
   return {settings, saved, read_clocks(env)};
 }
 
@@ -170,7 +170,7 @@ void backup_actor::on_process_failure(const std::string& why) {
 /// The file is only a copy, so a failure to write it does not stop the node.
 void backup_actor::save(const backup::saved_record& record) {
   try {
-    write_archive_file(config_.data_dir, record);
+    backup::write_archive_file(config_.data_dir, record);
   } catch (const persistence::storage_error& e) {
     spdlog::warn(fmt::format("backup: {}", e.what()));
   }

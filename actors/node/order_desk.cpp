@@ -5,10 +5,7 @@
 
 #include <array>
 #include <condition_variable>
-#include <random>
 
-#include "actors/backup/archive_file.hpp"
-#include "base/clock.hpp"
 #include "base/resident_memory.hpp"
 #include "persistence/backup/operations/local_directories.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
@@ -25,18 +22,6 @@ constexpr std::chrono::seconds order_lifetime{30};
 
 class starting_node final : public backup::local_directories {
  public:
-  bool has_repository() const override { return false; }
-  backup::store& repository() override { throw std::logic_error("only the command reads the repository"); }
-  std::uint32_t repository_location() const override { return 0; }
-  backup::archive_state read_archive_state(const std::filesystem::path& data) override {
-    return read_archive_file(data).record.state;
-  }
-  void record_repository(const std::filesystem::path& data, std::uint64_t id, std::uint32_t location) override {
-    start_archive_file(data, id, location);
-  }
-  std::int64_t now_ms() override { return system_clock_ms(); }
-  void sleep_ms(std::int64_t duration) override { std::this_thread::sleep_for(std::chrono::milliseconds(duration)); }
-  std::uint32_t random() override { return std::random_device{}(); }
   void warn(const std::string& text) override { spdlog::warn(text); }
 };
 

@@ -29,8 +29,7 @@ bool is_paused(const std::filesystem::path& directory) { return is_locked_for_wr
 
 bool is_used_by_node(const std::filesystem::path& directory) { return is_locked_for_writing(directory / "lock"); }
 
-paused_node::paused_node(const std::filesystem::path& directory)
-    : file_(directory / pause_file), was_running_(is_used_by_node(directory)) {
+paused_node::paused_node(const std::filesystem::path& directory) : file_(directory / pause_file) {
   if (!std::filesystem::exists(directory / "lock")) return;
   lock_ = open_file(file_, O_RDWR | O_CREAT | O_NOFOLLOW);
   inherit_owner(file_, directory / "lock");

@@ -20,11 +20,8 @@ class paused_node {
   paused_node(const paused_node&) = delete;
   paused_node& operator=(const paused_node&) = delete;
 
-  bool was_running() const { return was_running_; }
-
  private:
   std::filesystem::path file_;
-  bool was_running_;
   unique_fd lock_;
 };
 

@@ -38,6 +38,23 @@ std::vector<fs::path> regular_files_in(const fs::path& directory) {
   return files;
 }
 
+void move_regular_files(const fs::path& from, const fs::path& to) {
+  const auto files = regular_files_in(from);
+  if (!to.empty()) {
+    make_directory(to);
+    inherit_owner(to, to.parent_path());
+    for (const auto& file : files) {
+      copy_durably(file, to / file.filename());
+      inherit_owner(to / file.filename(), file);
+    }
+  }
+  for (const auto& file : files)
+    if (::unlink(file.c_str()) != 0) fail_file(file, "remove", errno);
+  sync_directory(from);
+}
+
+}  // namespace
+
 void copy_durably(const fs::path& from, const fs::path& to) {
   const auto source = open_file(from, O_RDONLY | O_NOFOLLOW);
   new_file copy(to);
@@ -47,22 +64,7 @@ void copy_durably(const fs::path& from, const fs::path& to) {
     copy.write(bytes);
   }
   copy.finish();
-  inherit_owner(to, from);
 }
-
-void move_regular_files(const fs::path& from, const fs::path& to) {
-  const auto files = regular_files_in(from);
-  if (!to.empty()) {
-    make_directory(to);
-    inherit_owner(to, to.parent_path());
-    for (const auto& file : files) copy_durably(file, to / file.filename());
-  }
-  for (const auto& file : files)
-    if (::unlink(file.c_str()) != 0) fail_file(file, "remove", errno);
-  sync_directory(from);
-}
-
-}  // namespace
 
 void move_path(const fs::path& from, const fs::path& to) {
   std::error_code failed;

@@ -12,6 +12,9 @@ namespace troupe::persistence {
 /// finishes the move.
 void move_path(const std::filesystem::path& from, const std::filesystem::path& to);
 
+/// The copy gets its name when it is complete and on the disk.
+void copy_durably(const std::filesystem::path& from, const std::filesystem::path& to);
+
 /// True for an empty directory, and for a disk without regular files, which may have a `lost+found`.
 bool is_empty_store(const std::filesystem::path&);
 

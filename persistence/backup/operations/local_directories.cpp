@@ -5,11 +5,22 @@
 
 #include <cerrno>
 
+#include "persistence/backup/ownership/archive_file.hpp"
 #include "persistence/directory/set_aside.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::backup {
+
+archive_state local_directories::read_archive_state(const std::filesystem::path& data) {
+  return read_archive_file(data).record.state;
+}
+
+void local_directories::record_repository(const std::filesystem::path& data, std::uint64_t id, std::uint32_t location) {
+  write_archive_file(data, record_of_repository(id, location));
+  persistence::system_volume().give_to_owner(data / persistence::archive_file);
+}
 
 persistence::medium& local_directories::medium_of(const std::filesystem::path&) { return persistence::system_medium(); }
 

@@ -16,29 +16,16 @@
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/worker/lease.hpp"
 #include "persistence/store/file_io.hpp"
-#include "persistence/store/new_file.hpp"
+#include "persistence/store/moving.hpp"
 
 namespace troupe::backup {
 
 namespace fs = std::filesystem;
+using persistence::copy_durably;
 using persistence::fail_file;
 using persistence::storage_error;
 
 namespace {
-
-constexpr std::size_t copy_at_once = std::size_t{1} << 20;
-
-/// Where `made` cannot be renamed to: another disk.
-void copy_durably(const fs::path& made, const fs::path& to) {
-  const auto from = persistence::open_file(made, O_RDONLY);
-  persistence::new_file copy(to);
-  while (true) {
-    const auto piece = persistence::read_at(from, made, copy_at_once, copy.size());
-    if (piece.empty()) break;
-    copy.write(piece);
-  }
-  copy.finish();
-}
 
 /// Nodes that stop together archive the same log file. With a common temporary name, one would publish another's incomplete copy.
 void copy_beside_other_writers(const fs::path& made, const fs::path& to) {

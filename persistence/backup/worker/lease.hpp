@@ -3,7 +3,7 @@
 /// beside the original ensemble, from a rollback, a move or a restore, which replaces it. Release 0.2 neither writes nor reads the file.
 ///
 /// The lease names its holder by a random token, which the nodes share in their archive state. A copy of a data directory does not
-/// inherit the token (actors/backup/archive_file.hpp), so a clone has to wait until the lease expires. If the lease is renewed instead,
+/// inherit the token (persistence/backup/ownership/archive_file.hpp), so a clone has to wait until the lease expires. If the lease is renewed instead,
 /// the clone stays refused, even when the original ensemble has an outage.
 ///
 /// The functions throw persistence::storage_error if the repository or the data directory fails.

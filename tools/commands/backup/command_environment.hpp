@@ -16,11 +16,6 @@ class command_environment final : public backup::local_directories {
   bool has_repository() const override;
   backup::store& repository() override;
   std::uint32_t repository_location() const override;
-  backup::archive_state read_archive_state(const std::filesystem::path& data) override;
-  void record_repository(const std::filesystem::path& data, std::uint64_t id, std::uint32_t location) override;
-  std::int64_t now_ms() override;
-  void sleep_ms(std::int64_t duration) override;
-  std::uint32_t random() override;
   void warn(const std::string& text) override;
 
  private:

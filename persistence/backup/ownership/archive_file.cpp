@@ -1,4 +1,4 @@
-#include "actors/backup/archive_file.hpp"
+#include "persistence/backup/ownership/archive_file.hpp"
 
 #include <sys/stat.h>
 
@@ -10,9 +10,8 @@
 #include "persistence/directory/small_files.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/log_store.hpp"
-#include "persistence/store/volume.hpp"
 
-namespace troupe::actors {
+namespace troupe::backup {
 
 namespace {
 
@@ -45,37 +44,32 @@ std::uint32_t place_of(const std::filesystem::path& data_dir) {
 
 }  // namespace
 
-backup::saved_record record_of_repository(std::uint64_t id, std::uint32_t location) {
-  backup::saved_record saved;
+saved_record record_of_repository(std::uint64_t id, std::uint32_t location) {
+  saved_record saved;
   saved.record.state.repository_id = id;
   saved.record.state.location = location;
   return saved;
 }
 
-backup::saved_record read_archive_file(const std::filesystem::path& data_dir) {
+saved_record read_archive_file(const std::filesystem::path& data_dir) {
   const auto files = persistence::read_directory(data_dir);
   if (!*files.archive) return {};
   const auto& bytes = **files.archive;
   const auto message = std::string_view(bytes).substr(0, bytes.size() - checksum_bytes);
   if (bytes.size() <= checksum_bytes || !bytes.ends_with(checksum_of(message)))
     throw persistence::storage_error((data_dir / persistence::archive_file).string() + ": wrong checksum");
-  auto saved = backup::decode_saved_record(shared_bytes::copy_of(message));
+  auto saved = decode_saved_record(shared_bytes::copy_of(message));
   if (saved.place != place_of(data_dir)) saved.record.state.lease_token = 0;
   if (saved.timeline == *files.mark) return saved;
   return record_of_repository(saved.record.state.repository_id, saved.record.state.location);
 }
 
-void write_archive_file(const std::filesystem::path& data_dir, backup::saved_record saved) {
+void write_archive_file(const std::filesystem::path& data_dir, saved_record saved) {
   saved.timeline = persistence::read_directory(data_dir).mark->text();
   saved.place = place_of(data_dir);
-  const auto message = backup::encode(saved);
+  const auto message = encode(saved);
   persistence::system_medium().replace(data_dir / persistence::archive_file,
                                        std::string(message.view()) + checksum_of(message.view()));
 }
 
-void start_archive_file(const std::filesystem::path& data_dir, std::uint64_t repository_id, std::uint32_t location) {
-  write_archive_file(data_dir, record_of_repository(repository_id, location));
-  persistence::system_volume().give_to_owner(data_dir / persistence::archive_file);
-}
-
-}  // namespace troupe::actors
+}  // namespace troupe::backup
