@@ -7,9 +7,9 @@
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/directory/new_history.hpp"
 #include "persistence/directory/stopped_directory.hpp"
-#include "persistence/store/memory_store.hpp"
 #include "schema/flat_message.hpp"
 #include "simulator/checks/tree_hash.hpp"
+#include "simulator/disk/memory_store.hpp"
 
 namespace troupe::sim {
 

@@ -1,7 +1,7 @@
 #include "persistence/log/log_marks.hpp"
 
 #include "fixture.hpp"
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

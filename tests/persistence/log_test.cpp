@@ -1,6 +1,6 @@
 #include "disk_faults.hpp"
 #include "fixture.hpp"
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

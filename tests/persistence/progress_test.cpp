@@ -9,8 +9,8 @@
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/directory/storage.hpp"
 #include "persistence/repair/survivors.hpp"
-#include "persistence/store/memory_store.hpp"
 #include "schema/records.capnp.h"
+#include "simulator/disk/memory_store.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

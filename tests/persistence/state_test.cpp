@@ -17,7 +17,7 @@
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/memory_file.hpp"
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;

@@ -5,7 +5,6 @@
 #include "persistence/backup/operations/replacement_plan.hpp"
 #include "persistence/backup/repository/coverage.hpp"
 #include "persistence/repair/survivors.hpp"
-#include "persistence/store/memory_store.hpp"
 
 namespace troupe::backup {
 

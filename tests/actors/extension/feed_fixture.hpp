@@ -9,7 +9,7 @@
 #include "actors/extension/feed.hpp"
 #include "actors/node/core_settings.hpp"
 #include "cluster/commit/transaction_builder.hpp"
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
 
 namespace troupe::testing {

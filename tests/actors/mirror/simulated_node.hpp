@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "actors/mirror/protocol/machine.hpp"
-#include "persistence/store/memory_store.hpp"
 #include "schema/flat_message.hpp"
+#include "simulator/disk/memory_store.hpp"
 #include "tests/actors/mirror/zookeeper_model.hpp"
 
 namespace troupe::mirror::model {

@@ -5,7 +5,7 @@
 
 #include <caf/actor_system_config.hpp>
 
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {

@@ -10,7 +10,7 @@
 
 #include "actors/core/log_writer.hpp"
 #include "actors/node/core_settings.hpp"
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {

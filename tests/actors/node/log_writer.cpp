@@ -6,7 +6,7 @@
 #include <caf/actor_system_config.hpp>
 
 #include "actors/node/core_settings.hpp"
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
 
 namespace troupe::actors {

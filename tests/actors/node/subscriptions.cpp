@@ -9,7 +9,7 @@
 #include "actors/io/io_thread.hpp"
 #include "actors/node/core_settings.hpp"
 #include "cluster/commit/transaction_builder.hpp"
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
 #include "tests/cluster/commit/subscription_bodies.hpp"
 

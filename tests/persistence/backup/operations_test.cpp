@@ -17,6 +17,7 @@
 #include "persistence/repair/directory_check.hpp"
 #include "persistence/store/new_file.hpp"
 #include "simulator/disk/disk.hpp"
+#include "simulator/disk/memory_store.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
 #include "tests/persistence/backup/test_environment.hpp"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "persistence/store/memory_store.hpp"
 #include "simulator/disk/disk.hpp"
+#include "simulator/disk/memory_store.hpp"
 
 namespace troupe::sim {
 

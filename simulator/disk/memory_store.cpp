@@ -1,4 +1,4 @@
-#include "persistence/store/memory_store.hpp"
+#include "simulator/disk/memory_store.hpp"
 
 #include <algorithm>
 #include <utility>
