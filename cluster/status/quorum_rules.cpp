@@ -413,8 +413,9 @@ remedy gain_fault_tolerance(const ensemble_view& view) {
     repairs.back().text.insert(0, "The observer, " + node_text(one.id) + ", can get a vote once it is in sync. ");
   }
   if (!repairs.empty()) return repairs.front();
-  return {
-      "Start another node, and add it as a voter.", node.for_ensemble("member add ID HOST:PORT"), {action::add_voter}};
+  return {"Start another node with as much `memory` as the others, and add it as a voter.",
+          node.for_ensemble("member add ID HOST:PORT"),
+          {action::add_voter}};
 }
 
 void diagnose_fault_tolerance(const ensemble_view& view, const electorate& voters, std::vector<finding>& out) {

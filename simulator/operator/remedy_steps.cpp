@@ -202,6 +202,8 @@ bool remedy_steps::add_voter() {
   spare.host = ensemble::member_of(spare.id).address.host;
   spare.file.members = members;
   spare.file.auto_bootstrap = false;
+  for (const auto& one : members)
+    spare.file.memory_bytes = std::max(spare.file.memory_bytes, nodes_.config_of(one.id).memory_bytes);
   spare.in_service = true;
   nodes_.start(spare.id);
   return true;

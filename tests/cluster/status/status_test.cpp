@@ -361,6 +361,14 @@ TEST_CASE("two voters and an observer are advised to promote it") {
   CHECK(s.first().remedies.at(0).command == "troupe member promote 1 --config-file=/etc/troupe/node.conf");
 }
 
+TEST_CASE("the advice to add a voter names the memory that it needs") {
+  scene s;
+  s.view.members.members.erase(s.view.members.members.begin());
+  const auto advice = s.first().remedies.at(0);
+  CHECK(advice.step.what == action::add_voter);
+  CHECK(advice.text.find("`memory`") != std::string::npos);
+}
+
 TEST_CASE("weights that make one voter indispensable are named before another voter is advised") {
   scene s;
   s.view.members.members[0].weight = 2;
