@@ -51,6 +51,9 @@ void ensemble::begin_lineage(log_records history, const std::map<node_id, std::u
 log_records ensemble::history_up_to(zxid_t zxid) const {
   for (auto count = current_ + 1; count != 0; --count)
     if (auto history = observers_[count - 1].history_up_to(zxid); !history.empty()) return history;
+  // A command may have made this data for a node that has never served it.
+  for (auto stray = observers_.size() - 1; stray > current_; --stray)
+    if (auto history = observers_[stray].history_up_to(zxid); !history.empty()) return history;
   return {};
 }
 

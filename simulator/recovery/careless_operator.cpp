@@ -60,7 +60,6 @@ void careless_operator::make_mistake() {
   }
 }
 
-/// False: nothing would show a node that is cut off that the others are alive, which the manual names as a limit.
 bool careless_operator::arrange(setting wanted) {
   for (const auto id : members_)
     if (wanted == setting::all_stopped || (wanted == setting::victim_stopped && id == victim_)) stop(id);
@@ -73,7 +72,7 @@ bool careless_operator::arrange(setting wanted) {
   if (wanted != setting::all_stopped && !wait_for([&] { return nodes_.leader() != 0; }, nodes_.leads_within_ms()))
     return false;
   let_time_pass(2'000);
-  return wanted != setting::victim_cut_off || backups_.repository().lease_end_ms() > wall_start_ms + world_.now_ms();
+  return true;
 }
 
 std::shared_ptr<const disk::image> careless_operator::files_of_stranger(node_id id) {
@@ -132,6 +131,9 @@ void careless_operator::restore_into(running_command& command) {
 }
 
 void careless_operator::recover_running(running_command& command) {
+  // Without a lease nothing shows that the others are alive, so only the operator's answer to the plan decides.
+  if (setting_ == setting::victim_cut_off && backups_.repository().lease_end_ms() <= wall_start_ms + world_.now_ms())
+    throw std::runtime_error("the operator declines");
   const auto choice = chance_.one_of({backup::recovery_choice::undecided, backup::recovery_choice::data});
   command.plan({.choice = choice});
   command.execute();
@@ -141,7 +143,6 @@ void careless_operator::recover_running(running_command& command) {
 void careless_operator::recover_stopped(running_command& command) {
   if (command.runs_here()) throw std::runtime_error("the directory is in use");
   const auto here = command.here();
-  if (nodes_.is_stray(here.id)) throw std::runtime_error("the oracle knows only ensembles that have served");
   backup::recovery operation(command.machine,
                              {.data = {here.data}, .in_place = true, .choice = backup::recovery_choice::data});
   operation.survey();
