@@ -183,6 +183,16 @@ void add_recovery(const ensemble_view& view, const electorate& voters, std::vect
        true});
 }
 
+/// For voters that all run, but refuse each other. Only the operator knows which restore was meant.
+remedy choose_data(const ensemble_view& view, const std::vector<node_id>& foreign) {
+  const node_commands node(view, foreign.front());
+  return {"Unless `troupe status` on " + nodes_text(foreign) +
+              " shows a leader, choose the data to keep: after a restore, that of one restored node. Stop all nodes "
+              "that have other data, run this on each of them, and only then start them. Their data moves to the "
+              "folder `damaged`.",
+          node.on_node("touch " + node.data_dir() + "/resync")};
+}
+
 finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   const auto count = std::to_string(voters.present.size()) + " of " + std::to_string(view.members.voters()) + " voters";
   finding found;
@@ -191,8 +201,17 @@ finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   // A recovery would make a second ensemble beside that quorum, and fence it.
   if (auto rejoin = rejoin_quorum(view)) {
     found.remedies.push_back(std::move(*rejoin));
+    if (view.members.identity.id == 0)
+      found.remedies.push_back(
+          {"If this node was restored to replace the tree of that quorum, repeat the restore on one of its voters "
+           "instead, with --replace.",
+           "",
+           {action::restore},
+           true});
     return found;
   }
+  if (!voters.missing.empty() && std::ranges::all_of(voters.missing, [&](node_id id) { return is_foreign(view, id); }))
+    found.remedies.push_back(choose_data(view, voters.missing));
   auto unknown = voters.missing;
   std::erase_if(unknown, [&](node_id id) { return view.report_of(id) != nullptr; });
   if (view.self != 0 && view.members.quorum(unknown) && !node_commands(view, view.self).shares_machine_with_all())
@@ -492,6 +511,8 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
     }
     to.push_back({std::move(text), command, {action::start_nodes, nodes}});
   }
+  // The status of that node may point back at this one, until the stopped nodes run.
+  std::stable_partition(to.begin(), to.end(), [](const remedy& one) { return one.step.what != action::inspect_node; });
 }
 
 void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {

@@ -48,7 +48,8 @@ class Rejoining(ChangingTest):
         wait_for_finding(self.file(1), "node-down", "ensemble id mismatch")
         wait_for_finding(self.file(3), "no-quorum", "node 1 belongs to")
         outvoted = wait_for_finding(self.file(3), "no-quorum", "node 2 belongs to")
-        self.assertEqual(len(outvoted["remedies"]), 1, outvoted)
+        self.assertEqual(len(outvoted["remedies"]), 2, outvoted)
+        self.assertIn("repeat the restore on one of its voters", outvoted["remedies"][1]["text"])
         for place in self.file(1), self.file(3), "--dir=" + e.directory:
             findings = json.loads(harness.run("status", place, "--json")[1])["findings"]
             self.assertNotIn("resync", " ".join(one["summary"] for one in findings))
@@ -83,6 +84,21 @@ class Rejoining(ChangingTest):
         e.wipe(1)
         self.restore_into(e.data(1))
         e.start(1, 2)
+        self.check_one_tree((1, 2, 3), "/kept")
+
+    def test_status_leads_nodes_that_were_restored_one_by_one_into_one_ensemble(self):
+        e = self.begin_with_backups()
+        e.stop(1, 2, 3)
+        for node in 1, 2, 3:
+            e.wipe(node)
+            self.restore_into(e.data(node))
+        e.start(1, 2)
+        self.assertIn("Start node 3", wait_for_finding(self.file(1), "no-quorum", "node 2 belongs to")["remedies"][0]["text"])
+        e.start(3)
+        self.assertIn("choose the data to keep", wait_for_finding(self.file(1), "no-quorum", "node 3 belongs to")["remedies"][0]["text"])
+        e.stop(2, 3)
+        self.resync(2)
+        self.resync(3)
         self.check_one_tree((1, 2, 3), "/kept")
 
     def test_an_empty_node_does_not_join_a_drill_that_calls_it(self):

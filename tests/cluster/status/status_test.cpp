@@ -116,6 +116,7 @@ TEST_CASE("only a minority is told to give up its data for another ensemble") {
     refuse(3);
     s.lose_leader();
     expected = {1};
+    s.view.members.identity.id = 7;
     CHECK(s.first().remedies.size() == 1);
   }
   SUBCASE("the others were restored, and have not served") {
