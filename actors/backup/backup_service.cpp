@@ -162,7 +162,7 @@ class lane_host final : public backup::task_host, backup::throttle {
   }
 
   void require_memory_for_tree() override { refuse_if(memory_.shortage_at_start(signals_.tree_bytes)); }
-  std::uint64_t new_repository_id() override { return backup::new_repository_id(); }
+  std::uint64_t new_repository_id() override { return persistence::system_medium().fresh_id(); }
   std::int64_t now_ms() override { return system_clock_ms(); }
 
  private:

@@ -6,8 +6,9 @@
 #include <cerrno>
 #include <climits>
 #include <cstdint>
-#include <cstring>
 #include <stdexcept>
+
+#include "base/stored_number.hpp"
 
 namespace troupe::backup_service {
 
@@ -21,10 +22,7 @@ constexpr std::size_t longest_message = PIPE_BUF - sizeof(frame_size);
 bool write_frame(int pipe, const shared_bytes& message) {
   if (message.size() > longest_message)
     throw std::logic_error("a backup message of " + std::to_string(message.size()) + " bytes is too long for a pipe");
-  const auto size = static_cast<frame_size>(message.size());
-  std::string frame(sizeof size, '\0');
-  std::memcpy(frame.data(), &size, sizeof size);
-  frame += message.view();
+  const auto frame = persistence::stored_form(static_cast<frame_size>(message.size())).append(message.view());
   while (::write(pipe, frame.data(), frame.size()) < 0)
     if (errno != EINTR) return false;
   return true;
@@ -39,9 +37,8 @@ bool frame_buffer::fill(int pipe) {
 }
 
 std::optional<shared_bytes> frame_buffer::next() {
-  frame_size size = 0;
-  if (bytes_.size() < sizeof size) return std::nullopt;
-  std::memcpy(&size, bytes_.data(), sizeof size);
+  if (bytes_.size() < sizeof(frame_size)) return std::nullopt;
+  const auto size = persistence::number_at<frame_size>(bytes_, 0);
   if (size > longest_message) throw std::runtime_error("a frame of " + std::to_string(size) + " bytes is too long");
   if (bytes_.size() < sizeof size + size) return std::nullopt;
   auto message = shared_bytes::copy_of(std::string_view(bytes_).substr(sizeof size, size));

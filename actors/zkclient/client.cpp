@@ -31,15 +31,6 @@ std::vector<std::string> split(const std::string& list) {
   return out;
 }
 
-client_options with_digests(const std::string& servers, const std::vector<std::string>& identities,
-                            client_options::tls_files tls) {
-  client_options result;
-  result.tls = std::move(tls);
-  result.servers = servers;
-  for (const auto& one : identities) result.identities.push_back({"digest", one});
-  return result;
-}
-
 void empty_body(jute::writer&) {}
 
 /// Handlers refer to their callers' variables, which an exception destroys. The replies must still be consumed.
@@ -48,9 +39,6 @@ void discard_handlers(std::deque<client::answer>& waiting) {
 }
 
 }  // namespace
-
-client::client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files tls)
-    : client(with_digests(servers, identities, std::move(tls))) {}
 
 client::client(client_options options) : options_(std::move(options)) {
   std::string problems;

@@ -71,9 +71,7 @@ struct client_options {
 
 class client {
  public:
-  /// `servers`: as above. `identities`: "user:password", of scheme digest.
   /// Throws std::runtime_error, here and later: what the connection said.
-  client(const std::string& servers, const std::vector<std::string>& identities, client_options::tls_files = {});
   explicit client(client_options);
   /// Uses a socket that is already connected. `options.servers` only names the server in errors.
   client(unique_fd socket, client_options options);

@@ -12,13 +12,18 @@
 
 namespace troupe::persistence {
 
-log_record begin_new_history(tree::database& database, epoch_t epoch, state_store& checkpoint) {
+std::vector<std::string> ephemeral_paths(const tree::database& database) {
   // A walk also finds the ephemerals of sessions that have ended already.
   std::vector<std::string> ephemerals;
   if (database.ephemeral_count() != 0)
     tree::walk(database, "/", [&](const std::string& path, const tree::znode& node) {
       if (database.stat_of(node).ephemeral_owner != 0) ephemerals.push_back(path);
     });
+  return ephemerals;
+}
+
+log_record begin_new_history(tree::database& database, epoch_t epoch, state_store& checkpoint) {
+  const auto ephemerals = ephemeral_paths(database);
   std::vector<session_id> sessions;
   database.for_each_session([&](session_id id, const tree::database::session_info&) { sessions.push_back(id); });
 

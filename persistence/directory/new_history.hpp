@@ -12,6 +12,8 @@ namespace troupe::persistence {
 /// epochs that only lost nodes knew.
 inline constexpr epoch_t epochs_between_histories = 100;
 
+std::vector<std::string> ephemeral_paths(const tree::database&);
+
 /// Ends every session, deletes the ephemeral znodes, and moves the checkpoint to the first zxid of `epoch`. A client may have seen
 /// later data than the tree has; if its session went on, it would rely on locks and watches that the ensemble does not know.
 /// `checkpoint` holds the tree except for its pending delta. Equal trees give equal results. Returns the transaction

@@ -64,7 +64,7 @@ void open_or_create_stores(const storage_settings& s, volume& on, storage& out) 
 void open_stores_warily(const storage_settings& s, volume& on, storage& out) {
   if (read_directory(s.directory, on).has_crashed) {
     for (const auto* part : {"log", "state"}) require_readable(s.directory / part);
-    on.move(crash_note_of(s.directory), {});
+    on.move(s.directory / crash_file, {});
   }
   open_or_create_stores(s, on, out);
 }
@@ -153,8 +153,6 @@ void open_stores_or_heal(const storage_settings& s, volume& on, storage& out) {
 bool was_given_up(const std::filesystem::path& damaged, medium& on) {
   return read_directory(damaged, on).origin->has_value();
 }
-
-std::filesystem::path crash_note_of(const std::filesystem::path& directory) { return directory / crash_file; }
 
 void note_damage(const std::filesystem::path& directory, damage what, medium& on) {
   if (what == damage::none) return;

@@ -30,9 +30,6 @@ void open_stores_or_heal(const storage_settings&, volume&, storage&);
 /// A repair sets aside only the stores, but a resync also the files that say whose they are.
 bool was_given_up(const std::filesystem::path& damaged, medium&);
 
-/// To be created by a node that dies of a signal.
-std::filesystem::path crash_note_of(const std::filesystem::path& directory);
-
 /// For the next start, from a node that ends because of its data.
 void note_damage(const std::filesystem::path& directory, damage, medium& = system_medium());
 

@@ -5,7 +5,7 @@
 
 #include "persistence/backup/operations/maintenance.hpp"
 #include "persistence/backup/operations/manual_backup.hpp"
-#include "persistence/backup/operations/verify_all.hpp"
+#include "persistence/backup/operations/manual_restore_test.hpp"
 
 namespace troupe::sim {
 

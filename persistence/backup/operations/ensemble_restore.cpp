@@ -3,7 +3,6 @@
 #include <algorithm>
 #include "base/hex.hpp"
 #include "cluster/members/members_record.hpp"
-#include "cluster/tree/walk.hpp"
 #include "persistence/backup/operations/unarchived_log.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
@@ -53,15 +52,6 @@ void require_end_of_history(const contents& all, const manifest& base, const mom
   if (when.zxid)
     throw invalid_request("no backup reaches that moment: the repository and the replaced data end at " +
                           to_hex(reached) + other_series_hint(all, when));
-}
-
-std::size_t count_ephemerals(const tree::database& restored) {
-  std::size_t count = 0;
-  if (restored.ephemeral_count() == 0) return count;
-  tree::walk(restored, "/", [&](const std::string&, const tree::znode& node) {
-    if (restored.stat_of(node).ephemeral_owner != 0) ++count;
-  });
-  return count;
 }
 
 /// Nothing if the directory has no data of a node.
@@ -232,7 +222,7 @@ restore_plan ensemble_restore::restore_tree(const std::vector<std::filesystem::p
 
 restore_plan ensemble_restore::plan(const progress& told) const {
   auto made = restore_tree(request_.logs, nullptr, told);
-  made.point.znodes -= count_ephemerals(made.restored->tree());
+  made.point.znodes -= persistence::ephemeral_paths(made.restored->tree()).size();
   for (const auto& directory : request_.into)
     if (auto found = inspect_replaced(env_, directory)) made.replaced.push_back(std::move(*found));
   return made;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/crc32c.hpp"
+#include "base/stored_number.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/log_store.hpp"
@@ -16,11 +17,6 @@ namespace troupe::backup {
 namespace {
 
 constexpr std::size_t checksum_bytes = 4;
-
-std::string checksum_of(std::string_view message) {
-  const auto sum = persistence::crc32c(message);
-  return {reinterpret_cast<const char*>(&sum), checksum_bytes};
-}
 
 /// Differs for two directories that can be in use at the same time, and stays when a snapshot is put in the place of the directory.
 /// Containers use the same paths, so the place is the mounted volume and the path inside it.
@@ -56,7 +52,7 @@ saved_record read_archive_file(const std::filesystem::path& data_dir) {
   if (!*files.archive) return {};
   const auto& bytes = **files.archive;
   const auto message = std::string_view(bytes).substr(0, bytes.size() - checksum_bytes);
-  if (bytes.size() <= checksum_bytes || !bytes.ends_with(checksum_of(message)))
+  if (bytes.size() <= checksum_bytes || !bytes.ends_with(persistence::stored_form(persistence::crc32c(message))))
     throw persistence::storage_error((data_dir / persistence::archive_file).string() + ": wrong checksum");
   auto saved = decode_saved_record(shared_bytes::copy_of(message));
   if (saved.place != place_of(data_dir)) saved.record.state.lease_token = 0;
@@ -68,8 +64,9 @@ void write_archive_file(const std::filesystem::path& data_dir, saved_record save
   saved.timeline = persistence::read_directory(data_dir).mark->text();
   saved.place = place_of(data_dir);
   const auto message = encode(saved);
-  persistence::system_medium().replace(data_dir / persistence::archive_file,
-                                       std::string(message.view()) + checksum_of(message.view()));
+  persistence::system_medium().replace(
+      data_dir / persistence::archive_file,
+      std::string(message.view()) + persistence::stored_form(persistence::crc32c(message.view())));
 }
 
 }  // namespace troupe::backup

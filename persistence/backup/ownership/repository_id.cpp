@@ -1,7 +1,6 @@
 #include "persistence/backup/ownership/repository_id.hpp"
 
 #include <algorithm>
-#include <random>
 
 #include "base/hex.hpp"
 #include "persistence/store/log_store.hpp"
@@ -48,11 +47,6 @@ void require_presence(const contents& all, std::optional<std::uint64_t> found, s
                      "the backup repository " + repository_id_text(known) + " is missing: " + repository_id_name +
                          " is not at the configured location. Mount the repository; if it is lost for "
                          "good, start a new one with `troupe backup init`");
-}
-
-std::uint64_t new_repository_id() {
-  std::random_device source;
-  return std::uniform_int_distribution<std::uint64_t>(1)(source);
 }
 
 std::string repository_id_text(std::uint64_t id) { return to_hex_digits(id, id_digits); }

@@ -20,8 +20,6 @@ void require_repository_id(const store&, std::uint64_t id);
 /// Throws persistence::storage_error if neither an id was `found` nor the base backup of the `known` repository is listed.
 void require_presence(const contents&, std::optional<std::uint64_t> found, std::uint64_t known,
                       const std::string& known_base);
-/// Random, and not 0.
-std::uint64_t new_repository_id();
 std::string repository_id_text(std::uint64_t id);
 
 }  // namespace troupe::backup

@@ -102,7 +102,7 @@ class driven_worker final : task_host, throttle {
   store& repository() override { return store_; }
   std::uint64_t spare_disk_bytes() override { return around_.spare_disk_bytes; }
   void require_memory_for_tree() override {}
-  std::uint64_t new_repository_id() override { return backup::new_repository_id(); }
+  std::uint64_t new_repository_id() override { return persistence::system_medium().fresh_id(); }
   std::int64_t now_ms() override { return around_.now_ms(); }
   void pause() override { around_.pause(workload_); }
 

@@ -1,8 +1,8 @@
 // Clones and rollbacks that have the repository of their original.
 
 #include "persistence/backup/operations/ensemble_restore.hpp"
+#include "persistence/backup/operations/manual_restore_test.hpp"
 #include "persistence/backup/operations/recovery.hpp"
-#include "persistence/backup/operations/verify_all.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/small_files.hpp"

@@ -13,7 +13,6 @@
 #include "persistence/backup/operations/maintenance.hpp"
 #include "persistence/backup/operations/manual_backup.hpp"
 #include "persistence/backup/operations/manual_restore_test.hpp"
-#include "persistence/backup/operations/verify_all.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/ownership/timelines.hpp"

@@ -161,19 +161,8 @@ void warn_of_retention(const backup_place& place) {
   if (const auto warning = files->retention_warning(); !warning.empty()) complain(warning);
 }
 
-backup::contents list_with_warnings(backup::store& from) {
-  auto all = from.list();
-  for (const auto& problem : all.problems) complain(problem);
-  return all;
-}
-
 std::string moment_text(zxid_t zxid, std::int64_t time_ms) {
   return to_hex(zxid) + (time_ms == 0 ? "" : " (" + utc_text(time_ms) + ")");
-}
-
-std::string moment_text(const backup::replay& restored, const backup::manifest& m) {
-  const auto time_ms = restored.time_ms();
-  return moment_text(restored.tree().zxid(), time_ms != 0 ? time_ms : m.checkpoint_ms);
 }
 
 }  // namespace troupe::tools

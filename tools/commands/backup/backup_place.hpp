@@ -43,12 +43,7 @@ backup::store open_store(const backup_place&, bool read_only = false);
 /// Prints target::retention_warning, if there is one.
 void warn_of_retention(const backup_place&);
 
-/// Lists the repository, and prints the files that cannot be read. Throws backup::unreadable_file if the newest manifest is one.
-backup::contents list_with_warnings(backup::store&);
-
 /// "0x100000005 (2026-01-31T23:59:59.123Z)"; without the time if it is 0.
 std::string moment_text(zxid_t, std::int64_t time_ms);
-/// The same for a tree that was restored from this base backup.
-std::string moment_text(const backup::replay&, const backup::manifest&);
 
 }  // namespace troupe::tools

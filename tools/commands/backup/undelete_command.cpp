@@ -96,7 +96,8 @@ subtrees::earlier_subtree find_earlier_subtree(const undelete_options& o) {
               << moment_text(found->last, found->last_ms)
               << (found->first == found->last ? "" : ", beginning with " + moment_text(found->first, found->first_ms))
               << "\n";
-  std::cout << o.path << " as of " << moment_text(*plan.earlier, plan.base) << ":\n";
+  const auto time_ms = plan.earlier->time_ms() != 0 ? plan.earlier->time_ms() : plan.base.checkpoint_ms;
+  std::cout << o.path << " as of " << moment_text(plan.earlier->tree().zxid(), time_ms) << ":\n";
   subtrees::earlier_subtree earlier(plan.earlier->take_tree(), o.path);
   if (plan.undone) print_left_out(*plan.undone, earlier);
   return earlier;

@@ -2,17 +2,8 @@
 
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
-#include "tools/commands/common/client_login.hpp"
 
 namespace troupe::tools {
-
-void add_ensemble_directory_option(CLI::App& command, std::filesystem::path& to) {
-  command.add_option("--dir", to, "the directory that was given to `troupe up`")->type_name("DIR")->required();
-}
-
-void add_data_option(CLI::App& command, std::filesystem::path& to) {
-  command.add_option("--data", to, "the data-dir of a stopped node")->type_name("DATA-DIR")->required();
-}
 
 void require_separate_directories(const std::vector<std::filesystem::path>& into) {
   std::vector<std::string> seen;
@@ -35,16 +26,6 @@ CLI::Option* add_path_option(CLI::App& command, std::string& to, const std::stri
     return tree::valid_path(path) ? "" : "'" + path + "' is not a znode path such as /app/config";
   };
   return command.add_option("--path", to, says)->type_name("PATH")->check(what_is_wrong);
-}
-
-client_options connection_options(const server_options& server) {
-  client_options result;
-  result.servers = server.servers;
-  result.tls = server.tls;
-  for (const auto& identity : server.identities) result.identities.push_back({"digest", identity});
-  apply_jaas_login({{"java.security.auth.login.config", server.jaas.string()}}, result.sasl);
-  if (!server.jaas.empty()) require_jaas_login(server.jaas.string(), result.sasl);
-  return result;
 }
 
 zxid_t parse_zxid(const std::string& text) {

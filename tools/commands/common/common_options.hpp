@@ -16,25 +16,10 @@ using zkclient::client;
 using zkclient::client_options;
 using zkclient::text_of;
 
-/// --dir=DIR, an ensemble that `troupe up` has made. Required.
-void add_ensemble_directory_option(CLI::App&, std::filesystem::path&);
-
-/// --data=DATA-DIR, which must be there.
-void add_data_option(CLI::App&, std::filesystem::path&);
-
 /// Throws usage_error unless each directory of --into is apart from the others, so that a command does not fail after the first.
 void require_separate_directories(const std::vector<std::filesystem::path>& into);
 /// --path=PATH, which is that of a znode.
 CLI::Option* add_path_option(CLI::App&, std::string&, const std::string& says);
-
-/// A running ensemble, and who one is there.
-struct server_options {
-  std::string servers;
-  std::vector<std::string> identities;
-  client_options::tls_files tls;
-  std::filesystem::path jaas;
-};
-client_options connection_options(const server_options&);
 
 /// "0x100000001", as everything here prints them. Throws usage_error.
 zxid_t parse_zxid(const std::string&);

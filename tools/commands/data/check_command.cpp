@@ -87,7 +87,7 @@ run_command add_check(CLI::App& app) {
   auto* command = app.add_subcommand("check",
                                      "Checks all files of a stopped node for corruption, and prints the remedy.\n"
                                      "Exit code 1 if a file is corrupt or cannot be read.");
-  add_data_option(*command, *data);
+  command->add_option("--data", *data, "the data-dir of a stopped node")->type_name("DATA-DIR")->required();
   return [data] { return check_command(*data); };
 }
 

@@ -49,7 +49,8 @@ backup::store store_at(const kept_history& h) {
 }
 
 backup::contents backups_in(const fs::path& place, backup::store& from) {
-  auto all = list_with_warnings(from);
+  auto all = from.list();
+  for (const auto& problem : all.problems) complain(problem);
   if (names_backup(place)) {
     all = all.of_series(backup::series_of(place.stem().string()));
     std::erase_if(all.bases, [&](const backup::manifest& m) { return m.name != place.stem(); });

@@ -24,7 +24,7 @@ namespace {
 
 struct migrate_options {
   ensemble_options nodes;
-  server_options zookeeper;
+  ensemble_options zookeeper;
   zookeeper_directories stopped;
   bool skips_znodes = false;
   bool guided = false;
@@ -39,11 +39,11 @@ struct migrate_options {
 
 client_options zookeeper_of(const migrate_options& o) {
   auto server = o.zookeeper;
-  if (server.identities.empty()) server.identities = o.nodes.digests;
+  if (server.digests.empty()) server.digests = o.nodes.digests;
+  server.sasl = o.nodes.sasl;
+  server.kerberos_service = o.nodes.kerberos_service;
   server.jaas = o.nodes.jaas;
-  auto options = connection_options(server);
-  if (!o.nodes.sasl.empty() || !o.nodes.kerberos_service.empty()) options.sasl = o.nodes.connection().sasl;
-  return options;
+  return server.connection();
 }
 
 /// A configuration file names the peers' hosts. Unless it names their client ports too, they are taken to be like its own.
@@ -221,7 +221,7 @@ int request_recopy(const migrate_options& o) {
   return 0;
 }
 
-CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
+CLI::Option* add_zookeeper_options(CLI::App& command, ensemble_options& to) {
   auto* servers = command.add_option("--zookeeper", to.servers, "ZooKeeper's client ports")->type_name("HOST:PORT,...");
   command
       .add_option("--zookeeper-tls-ca", to.tls.authorities,
@@ -236,7 +236,7 @@ CLI::Option* add_zookeeper_options(CLI::App& command, server_options& to) {
 }
 
 void add_zookeeper_auth(CLI::App& command, migrate_options& o) {
-  command.add_option("--zookeeper-auth", o.zookeeper.identities, "ZooKeeper's superuser, if it differs from --auth")
+  command.add_option("--zookeeper-auth", o.zookeeper.digests, "ZooKeeper's superuser, if it differs from --auth")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_ZOOKEEPER_AUTH")
       ->transform([](const std::string& text) { return password_text(text); })
@@ -264,7 +264,7 @@ CLI::App* add_migrate_check(CLI::App& parent, migrate_options& o) {
       "check",
       "Reports ZooKeeper's versions, members, ACL schemes and size, and what stands in the way. Changes nothing.");
   add_zookeeper_options(*command, o.zookeeper)->required();
-  command->add_option("--auth", o.zookeeper.identities, "a digest identity, preferably the superuser; repeatable")
+  command->add_option("--auth", o.zookeeper.digests, "a digest identity, preferably the superuser; repeatable")
       ->type_name("USER:PASSWORD")
       ->envname("TROUPE_AUTH")
       ->transform([](const std::string& text) { return password_text(text); })

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "persistence/repair/healing.hpp"
+#include "persistence/directory/small_files.hpp"
 #include "tools/commands/node/patient_write.hpp"
 
 namespace troupe::tools {
@@ -58,7 +58,7 @@ void on_signal(int signal) {
 }  // namespace
 
 void explain_crashes(const std::filesystem::path& data_directory) {
-  crash_note = new std::string(persistence::crash_note_of(data_directory).string());
+  crash_note = new std::string(data_directory / persistence::crash_file);
   words =
       new std::string("the node has crashed. Start it again: it then checks the files in " + data_directory.string() +
                       " and logs any corruption. If it finds none, this is a bug in Troupe; please report it\n");

@@ -9,7 +9,6 @@
 #include <thread>
 
 #include "tools/commands/commands.hpp"
-#include "tools/commands/common/common_options.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -70,7 +69,7 @@ int down_command(const std::filesystem::path& directory, int only_node) {
 run_command add_down(CLI::App& app) {
   auto directory = std::make_shared<std::filesystem::path>();
   auto* command = app.add_subcommand("down", "Gracefully stops the nodes that `troupe up` started.");
-  add_ensemble_directory_option(*command, *directory);
+  command->add_option("--dir", *directory, "the directory that was given to `troupe up`")->type_name("DIR")->required();
   auto node = std::make_shared<int>(0);
   command->add_option("--node", *node, "stops only this node")
       ->type_name("ID")
