@@ -124,13 +124,19 @@ remedy rejoin_foreign_node(const ensemble_view& view, node_id id) {
   const auto& members = view.members.members;
   // A drill or a recovered node serves too, while those that it cannot reach may be the real quorum.
   const auto reached = std::ranges::count_if(members, [&](const zab::member& one) { return !view.is_down(one.id); });
-  if (view.is_serving() && 2 * reached > std::ssize(members) && !node_commands(view, view.leader()).deployed().is_drill)
+  // A bootstrap needs no observer, so an observer may have the data that the voters have lost, and may serve it after a failover.
+  const bool may_be_standby =
+      !view.members.votes(id) && !view.find(id)->connection_problem.ends_with(zab::peer_has_not_served);
+  if (view.is_serving() && !may_be_standby && 2 * reached > std::ssize(members) &&
+      !node_commands(view, view.leader()).deployed().is_drill)
     return resync(view, id,
                   "Run this on the machine of " + name +
                       ", which has the data of another ensemble, so that it copies the data of this one. Its own data "
                       "moves to its folder `damaged`.");
   return {"Run `troupe status` on the machine of " + name +
-              ", which has the data of another ensemble. It shows whether that node serves, and else how it rejoins.",
+              ", which has the data of another ensemble. It shows whether that node serves, and else how it rejoins. "
+              "If both sides serve, clients see two trees: stop all nodes of the side whose data you give up, create "
+              "the file `resync` in their data directories, and only then start them.",
           "",
           {action::inspect_node, {id}}};
 }
@@ -141,10 +147,13 @@ std::optional<remedy> rejoin_quorum(const ensemble_view& view) {
     if (is_foreign(view, node.id) && !node.connection_problem.ends_with(zab::peer_has_not_served))
       others.push_back(node.id);
   if (others.empty() || !view.members.quorum(others)) return std::nullopt;
-  return resync(view, view.self,
-                "A quorum has the data of another ensemble: " + nodes_text(others) +
-                    ". If `troupe status` there shows that it serves, run this on the machine of " +
-                    node_text(view.self) + ", so that it joins. Its own data moves to its folder `damaged`.");
+  return resync(
+      view, view.self,
+      "A quorum has the data of another ensemble: " + nodes_text(others) +
+          ". If `troupe status` there shows that it serves the data that you want, run this on the machine of " +
+          node_text(view.self) +
+          ", so that it joins. Its own data moves to its folder `damaged`. If those nodes have lost their data, stop "
+          "them and run `troupe recover` here instead.");
 }
 
 std::optional<finding> exclusion_of(const ensemble_view& view, node_id id) {

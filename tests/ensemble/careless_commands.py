@@ -1,5 +1,7 @@
 """`restore` and `recover`, one step beside the runbook: on the wrong machine, on stopped nodes, or during a partition."""
 
+import json
+import pathlib
 import shutil
 
 import harness
@@ -55,6 +57,20 @@ class Minorities(CarelessTest):
         e.wait_for_service(1, 2, 3)
         self.assertEqual(sorted(e.modes(1, 2, 3).values()), ["follower", "follower", "leader"])
         self.check_one_tree((1, 2, 3), "/archived")
+
+    def test_a_node_that_misses_a_repeated_restore_does_not_undo_it(self):
+        e = self.begin_with_backups()
+        e.stop(1, 2, 3)
+        frozen = shutil.copytree(self.repository, self.scratch() / "frozen")
+        for nodes in (1, 2, 3), (1, 2):
+            for node in nodes:
+                e.tool("restore", self.file(node), f"--repository={frozen}", "--yes")
+            e.start(3, 2, 1)
+            e.wait_for_service(*nodes)
+            self.assertNotIn("/undone", self.tree_of(1))
+            self.create(1, "/undone")
+            self.check_one_tree(nodes, "/undone")
+            e.stop(1, 2, 3)
 
     def test_a_running_minority_is_not_restored(self):
         e = self.begin_with_backups()
@@ -129,6 +145,37 @@ class LivingVoters(CarelessTest):
             self.assert_fails("the unreachable nodes are alive", self.file(3), "--yes", *options)
         self.assertEqual(self.set_aside(3), [])
         self.assertRegex(e.tool("recover", self.file(3), "--yes", "--use=data", "--ignore-lease"), r"Age: that transaction is \d+ s old")
+
+    def test_a_first_site_that_boots_empty_after_a_failover_does_not_harm_the_second(self):
+        e = self.begin_with_backups()
+        self.reconfig(1, joining=f"server.3={e.peer_address(3)}:{e.peer_port(3) + 100}:observer")
+        e.stop(1, 2, 3)
+        for node in 1, 2:
+            e.wipe(node)
+            file = pathlib.Path(e.path(node, "node.conf"))
+            file.write_text(file.read_text().replace("{id = 3,", '{id = 3, role = "observer",'))
+        e.start(3)
+        wait_for_finding(self.file(3), "no-quorum")
+        e.tool("recover", self.file(3), "--yes", "--ignore-lease")
+        self.archive(3, "/after-the-failover")
+        e.stop(3)
+        e.start(1, 2)
+        self.create(1, "/on-the-empty-tree")
+        e.start(3)
+        remedies = wait_for_finding(self.file(1), "node-down", "ensemble id mismatch")["remedies"]
+        self.assertNotIn("/resync", json.dumps(remedies))
+        self.assertIn("If both sides serve", remedies[0]["text"])
+        # The first site no longer reaches node 3.
+        e.tool("member", "address", "3", e.peer_address(6), self.file(3))
+        e.wait_for(lambda: not is_open(e.peer_port(3)), "node 3 has moved")
+        self.archive(3, "/with-the-lease")
+        self.assert_restore_fails("the unreachable nodes are alive", self.file(1))
+        e.tool("member", "address", "3", e.peer_address(3), self.file(3))
+        e.stop(1, 2)
+        for node in 1, 2:
+            pathlib.Path(e.data(node), "resync").touch()
+        e.start(1, 2)
+        self.check_one_tree((1, 2, 3), "/after-the-failover", "/with-the-lease")
 
 
 class StoppedNodes(CarelessTest):

@@ -54,6 +54,13 @@ void require_end_of_history(const contents& all, const manifest& base, const mom
                           to_hex(reached) + other_series_hint(all, when));
 }
 
+epoch_t epoch_of_served_restore(environment& env, const std::filesystem::path& directory) try {
+  const auto files = persistence::read_directory(directory, env.medium_of(directory));
+  return *files.ensemble_id != 0 ? files.mark->epoch.value_or(0) : 0;
+} catch (const persistence::storage_error&) {
+  return 0;  // The survey has warned of these files.
+}
+
 /// Nothing if the directory has no data of a node.
 std::optional<replaced_data> inspect_replaced(environment& env, const std::filesystem::path& directory) try {
   auto& files = env.medium_of(directory);
@@ -110,8 +117,11 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   }
   planned_ms_ = env.now_ms();
   accepted_epoch_ = choose_epoch();
-  epoch_ = request_.repeatable ? known_epoch_of(env.repository(), all_).epoch + persistence::epochs_between_histories
-                               : accepted_epoch_;
+  epoch_ = accepted_epoch_;
+  if (!request_.repeatable) return;
+  // An earlier restore may have served without a backup. With its id, a node that misses this restore would undo it.
+  epoch_ = std::max(known_epoch_of(env.repository(), all_).epoch, epoch_of_served_restore(env, request_.into.front())) +
+           persistence::epochs_between_histories;
 }
 
 void ensemble_restore::follow_mark(zxid_t marked) {

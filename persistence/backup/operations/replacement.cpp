@@ -68,7 +68,7 @@ const replacement_input& replacement::survey() {
 
 const announced_replacement& replacement::plan(restore_request moment, const progress& told) {
   const bool restores = request_.kind == replacement_kind::restore;
-  if (!restores && (request_.choice != recovery_choice::data || !request_.ignore_lease))
+  if (restores ? now_.reaches_only_some() : request_.choice != recovery_choice::data || !request_.ignore_lease)
     now_.repository = view_repository(env_, now_.here.data, {now_.here.data});
   plan_ = {plan_replacement(now_, request_)};
   if (restores)

@@ -85,7 +85,7 @@ void await_lease_expiry(environment& env, lease_term term, std::int64_t surveyed
         throw std::runtime_error(
             "the unreachable nodes are alive: they renewed their lease on the backup repository at " +
             utc_text(latest.written_ms) +
-            ". Nothing was changed; repair the network, or stop those nodes. --ignore-lease recovers all the same: "
+            ". Nothing was changed; repair the network, or stop those nodes. --ignore-lease goes on all the same: "
             "both sides then serve until they meet, and the later writes of the other side are lost");
       term = latest;
       end_ms = end_of(term, now_ms);

@@ -132,11 +132,27 @@ void choose_members(replacement_plan& plan, const replacement_input& now, const 
   plan.wanted_voters = std::max(planner.wanted_voters, static_cast<std::uint8_t>(changes_votes ? before.voters() : 0));
 }
 
+/// Restored data fences the ensemble of the repository, which may have moved to the nodes that the command cannot reach.
+void guard_unreachable_nodes(replacement_plan& plan, const replacement_input& now, const node_state& own) {
+  if (own.fenced_by != 0 && now.nodes.find(own.fenced_by) == nullptr)
+    throw invalid_request("the data is fenced: " + node_list_text({own.fenced_by}) +
+                          " was recovered before, and may serve. Nothing was changed; run this command there. Only if "
+                          "that ensemble is gone for good, add --ignore-lease");
+  const auto& owner = now.repository.end.history;
+  const auto may_hold_lease = [&](const node_state& node) {
+    const auto& its = node.data.history;
+    return node.serving && (owner.id == 0 || (are_related(its, owner) && !owner.descends_from(its.id)));
+  };
+  plan.awaits_lease = now.reaches_only_some() && !own.data.mark.drill && now.repository.lease.expires_ms > now.now_ms &&
+                      std::ranges::none_of(now.nodes.states, may_hold_lease);
+}
+
 void plan_restore(replacement_plan& plan, const replacement_input& now, const node_state& own) {
   if (!own.members.votes(now.here.id))
-    throw invalid_request(node_list_text({now.here.id}) +
-                          " is not a voter. Nothing was changed; run this command on the machine of a voter, or run "
-                          "`troupe recover` first");
+    throw invalid_request(
+        node_list_text({now.here.id}) +
+        " is not a voter. Nothing was changed; run this command on the machine of a voter. An observer copies the "
+        "restored data, at the latest after `touch DATA-DIR/resync`. If no voter is left, run `troupe recover` first");
   plan.replaces_serving = now.runs && !now.here.peer_address;
   if (!now.here.peer_address) return;
   plan.replaces_serving = !now.nodes.ids_where(&node_state::serving).empty();
@@ -220,6 +236,7 @@ replacement_plan plan_replacement(const replacement_input& now, const replacemen
     plan_restore(plan, now, own);
   else
     plan_recovery(plan, now, own, request);
+  if (request.kind == replacement_kind::restore && !request.ignore_lease) guard_unreachable_nodes(plan, now, own);
   return plan;
 }
 

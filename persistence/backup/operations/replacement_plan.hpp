@@ -48,8 +48,10 @@ struct replacement_input {
   orders::node_state directory{};  ///< what `here.data` shows, or what the named directories hold together
   std::size_t named_directories = 0;
   ensemble_survey nodes{};
-  repository_view repository{};  ///< only for a recovery
+  repository_view repository{};  ///< for a recovery, and for a restore that reaches only some nodes
   std::int64_t now_ms = 0;
+
+  bool reaches_only_some() const { return !nodes.states.empty() && nodes.absent.size() > nodes.absent.count(here.id); }
 };
 
 enum class replacement_kind : std::uint8_t { restore, recover_running, recover_stopped };
@@ -68,13 +70,13 @@ struct replacement_plan {
   std::uint8_t wanted_voters = 0;
   epoch_t epoch_of_nodes = 0;  ///< the highest that they have reported
   bool replaces_serving = false;
+  bool awaits_lease = false;  ///< the unreachable nodes may be alive until the repository's lease has expired
 
   // ---- of a recovery
   orders::position newest{};    ///< of the nodes
   orders::position archived{};  ///< the end of the repository, if that counts
   bool from_repository = false;
   epoch_t first_epoch = 0;
-  bool awaits_lease = false;  ///< the unreachable nodes may be alive until the repository's lease has expired
 
   /// The last transaction that a recovery keeps.
   zxid_t zxid() const { return from_repository ? archived.last : newest.last; }

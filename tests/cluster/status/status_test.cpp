@@ -111,6 +111,10 @@ TEST_CASE("only a minority is told to give up its data for another ensemble") {
     refuse(2);
     expected = {2};
   }
+  SUBCASE("an observer may have the data that the voters have lost") {
+    refuse(2);
+    s.view.members.members[1].observer = true;
+  }
   SUBCASE("seen from the minority") {
     refuse(2);
     refuse(3);

@@ -99,6 +99,27 @@ TEST_CASE_FIXTURE(planned_ensemble, "a restore never makes a minority into a quo
   }
 }
 
+TEST_CASE_FIXTURE(planned_ensemble, "a restore heeds the lease and the fence of nodes that it cannot reach") {
+  request.kind = replacement_kind::restore;
+  now.directory.data.history = {7};
+  now.repository = {.named = true, .end = {.history = {8}}, .lease = {0, 1}};
+  run({1, 2}, true);
+  CHECK(plan().awaits_lease);
+  now.repository.end = {"recovered", now.directory.data.history.child(8, 1)};
+  CHECK(plan().awaits_lease);
+  now.nodes.states.back().data.history = {};
+  CHECK(plan().awaits_lease);
+  SUBCASE("the reachable nodes take the backups") { now.repository.end = now.directory.data; }
+  SUBCASE("all nodes answer") { run({3}, false); }
+  SUBCASE("the lease has expired") { now.now_ms = 1; }
+  SUBCASE("the operator overrides a fence") {
+    now.nodes.states.front().fenced_by = 3;
+    CHECK(refuses("is fenced"));
+    request.ignore_lease = true;
+  }
+  CHECK_FALSE(plan().awaits_lease);
+}
+
 TEST_CASE_FIXTURE(planned_ensemble, "only a node of the serving quorum may restore it") {
   request.kind = replacement_kind::restore;
   SUBCASE("a member") {

@@ -86,7 +86,9 @@ void print_restore_plan(const backup::replacement_input& now, const backup::anno
     std::cout << "The unreachable nodes join when they start without data, or after `touch DATA-DIR/resync`. Otherwise "
                  "they are fenced.\n";
   else
-    std::cout << "No other node is changed, and this node does not serve without all other voters.\n";
+    std::cout << "No other node is changed, and this node serves only with a restored majority, or with all other "
+                 "voters empty.\n";
+  if (plan.awaits_lease) print_lease_wait(now.repository.lease);
 }
 
 void print_recovery_plan(const backup::replacement_input& now, const backup::announced_replacement& plan) {
@@ -119,7 +121,7 @@ std::string age_text(std::int64_t time_ms) {
 void print_lease_wait(const backup::lease_term& lease) {
   std::cout << "The ensemble's lease on the repository is " << age_text(lease.written_ms) << ", and lasts "
             << (lease.expires_ms - lease.written_ms) / 1000
-            << " s. The recovery waits until it expires, and stops if it is renewed.\n"
+            << " s. The command waits until it expires, and stops if it is renewed.\n"
                "If you know that the other nodes are down, --ignore-lease saves that wait."
             << std::endl;
 }

@@ -34,6 +34,7 @@ struct restore_options {
   ensemble_options ensemble;
   bool replace = false, dry_run = false, remove = false, allow_gap = false, drill = false, once = false;
   bool yes = false;
+  bool ignore_lease = false;
 };
 
 backup::moment moment_of(const restore_options& o) {
@@ -112,8 +113,9 @@ void await_session(backup::environment& env, const node_source& node) {
 void restore_ensemble(backup::environment& env, const restore_options& o, const node_config& node) {
   require_owner_rights(node);
   running_nodes channel(node);
-  backup::replacement operation(env, channel,
-                                {.kind = backup::replacement_kind::restore, .replace_serving = o.replace});
+  backup::replacement operation(
+      env, channel,
+      {.kind = backup::replacement_kind::restore, .ignore_lease = o.ignore_lease, .replace_serving = o.replace});
   const auto& now = operation.survey();
   print_surveyed_nodes(now.nodes);
   auto request = restore_request_of(o);
@@ -136,7 +138,7 @@ void restore_ensemble(backup::environment& env, const restore_options& o, const 
   else
     std::cout << "Restored " << backup::node_list_text({node.id})
               << ". Before you start the nodes, run this command with --to-zxid=" << zxid_text(plan.restored.point.zxid)
-              << "\non the machine of each other node, or empty its data directory.\n";
+              << "\non the machine of each other voter, or empty its data directory. Empty those of the observers.\n";
 }
 
 void restore_subtree(const restore_options& o, backup::restore_plan plan) {
@@ -321,6 +323,8 @@ run_command add_restore(CLI::App& app) {
                     "also replaces nodes that serve; with --into, the data of a stopped node.\n"
                     "The old files move to DATA-DIR/before-TIME");
   command->add_flag("--yes", options->yes, "does not ask");
+  command->add_flag("--ignore-lease", options->ignore_lease,
+                    "restores at once, although the repository or a fence shows that unreachable nodes may serve");
   add_moment_options(*command, *options);
   command->option_defaults()->group("The repository (default: that of the configuration)");
   add_place_options(*command, options->place, options->ensemble, "--from");
