@@ -217,8 +217,11 @@ std::vector<node_id> ensemble_survey::hidden() const {
 }
 
 std::vector<node_id> ensemble_survey::serving_without(node_id id) const {
-  return ids_where([id](const node_state& node) {
-    return node.serving && node.id != id && std::ranges::count(node.connected, id) == 0;
+  const auto* own = find(id);
+  return ids_where([&](const node_state& node) {
+    // A practice node has the id of a member that is connected, so both ends must see the connection.
+    const bool is_seen = own == nullptr || std::ranges::count(own->connected, node.id) != 0;
+    return node.serving && node.id != id && (!is_seen || std::ranges::count(node.connected, id) == 0);
   });
 }
 

@@ -130,6 +130,11 @@ TEST_CASE_FIXTURE(planned_ensemble, "only a node of the serving quorum may resto
     run({2, 3}, true);
     CHECK(refuses("is not connected"));
   }
+  SUBCASE("a practice node with the id of a connected member") {
+    run({1, 2, 3}, true);
+    now.nodes.states.front() = now.directory;
+    CHECK(refuses("is not connected"));
+  }
   SUBCASE("a drill with the file of a member") {
     run({1, 2, 3}, true);
     now.directory.data.mark = "drill:1";
