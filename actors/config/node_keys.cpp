@@ -230,7 +230,7 @@ table<node_config> make_node_keys() {
        "Shortest session timeout that a client can negotiate."},
       {"max-session-timeout", &c::max_session_timeout_ms, duration{1, day_ms}, ticks{20},
        "Longest session timeout that a client can negotiate."},
-      {"container-check-interval", &c::container_check_interval_ms, duration{100, day_ms}, sweep_interval_ms,
+      {"container-check-interval", &c::container_check_interval_ms, duration{1, max_ttl_ms}, sweep_interval_ms,
        "Interval at which the leader deletes emptied containers and znodes whose TTL has expired, up to 5,000 at a time. "
        "ZooKeeper calls it `znode.container.checkIntervalMs`."},
       {"unused-container-timeout", &c::unused_container_timeout_ms, duration{0, max_ttl_ms}, 0,

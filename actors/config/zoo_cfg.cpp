@@ -21,22 +21,32 @@ constexpr std::int64_t default_tick_ms = 3000;
 constexpr std::int64_t longest_ping_ms = 500;
 constexpr std::int64_t pings_in_sync_limit = 4;
 
+/// ZooKeeper has no upper limit, so operators write a huge number for "never".
+void set_timeout(translation& to, const std::string& key, std::int64_t ms, const std::string& from) {
+  constexpr std::int64_t longest_timeout_ms = 86'400'000;
+  to.set_ms(key, std::min(ms, longest_timeout_ms), from);
+  if (ms > longest_timeout_ms)
+    to.remarks.push_back(to.find(from)->place + " is lowered to one day, the longest " + key);
+}
+
 void translate_times(translation& to) {
   const auto tick_ms = to.number("tickTime").value_or(default_tick_ms);
   to.set_ms("tick", tick_ms, "tickTime");
-  if (const auto ticks = to.number("initLimit")) to.set_ms("init-timeout", *ticks * tick_ms, "initLimit");
+  if (const auto ticks = to.number("initLimit")) set_timeout(to, "init-timeout", *ticks * tick_ms, "initLimit");
   if (const auto ticks = to.number("syncLimit")) {
     const auto silence_ms = *ticks * tick_ms;
-    to.set_ms("sync-timeout", silence_ms, "syncLimit");
+    set_timeout(to, "sync-timeout", silence_ms, "syncLimit");
     to.set_ms("ping-interval", std::clamp<std::int64_t>(silence_ms / pings_in_sync_limit, 1, longest_ping_ms),
               "syncLimit");
   }
   for (const auto& [theirs, ours] :
-       {std::pair{"minSessionTimeout", "min-session-timeout"}, std::pair{"maxSessionTimeout", "max-session-timeout"},
-        std::pair{"znode.container.checkIntervalMs", "container-check-interval"}}) {
+       {std::pair{"minSessionTimeout", "min-session-timeout"}, std::pair{"maxSessionTimeout", "max-session-timeout"}}) {
     const auto ms = to.number(theirs).value_or(-1);
-    if (ms != -1) to.set_ms(ours, ms, theirs);  // -1 asks for the default
+    if (ms != -1) set_timeout(to, ours, ms, theirs);  // -1 asks for the default
   }
+  const auto* interval_key = "znode.container.checkIntervalMs";
+  if (const auto ms = to.number(interval_key).value_or(-1); ms != -1)
+    to.set_ms("container-check-interval", ms, interval_key);
   const auto* unused_key = "znode.container.maxNeverUsedIntervalMs";
   if (const auto ms = to.number(unused_key).value_or(0); ms > 0)
     to.set_ms("unused-container-timeout", std::min(ms, max_ttl_ms), unused_key);

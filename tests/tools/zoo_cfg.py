@@ -189,6 +189,13 @@ class ZooCfg(harness.CommandTest):
         self.assertIn('max-request-size = "2MiB"', printed)
         self.assertIn("-Djute.maxbuffer overrides it", remarks)
 
+    def test_extreme_times_that_zookeeper_accepts_do_not_stop_the_start(self):
+        for interval in 1, 2147483647:
+            printed = self.translated("", f"-Dznode.container.checkIntervalMs={interval}")[1]
+            self.assertIn(f"container-check-interval = {interval}ms", printed.splitlines())
+        code, _, remarks = self.translated("maxSessionTimeout=2147483647\ninitLimit=1000000\nsyncLimit=1000000\n")
+        self.assertEqual((code, remarks.count("is lowered to one day")), (0, 3), remarks)
+
     def test_the_variables_of_the_jvm_are_read_in_its_order(self):
         with unittest.mock.patch.dict(os.environ, JAVA_TOOL_OPTIONS="-Dzookeeper.superUser='a b' -Dzookeeper.snapCount=5",
                                       JDK_JAVA_OPTIONS='"-Dzookeeper.enforceQuota=true"',

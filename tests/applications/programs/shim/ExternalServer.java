@@ -29,7 +29,7 @@ public final class ExternalServer {
         List<String> command = new ArrayList<>(System.getenv("SERVER_COMMAND").replace("{}", zooCfg.getPath()).lines().toList());
         for (String key : System.getProperties().stringPropertyNames()) {
             if (key.matches(SERVER_PROPERTIES) && !System.getProperty(key).matches(CLASSES_OF_TESTS)) {
-                command.add(command.get(0).equals("java") ? 1 : command.size(), "-D" + key + "=" + valueOf(key));
+                command.add(command.get(0).equals("java") ? 1 : command.size(), "-D" + key + "=" + System.getProperty(key));
             }
         }
         process = new ProcessBuilder(command).inheritIO().start();
@@ -40,11 +40,6 @@ public final class ExternalServer {
             }
             Thread.sleep(20);
         }
-    }
-
-    /** Troupe refuses to check for empty containers more often than every 100 ms. */
-    private static String valueOf(String key) {
-        return key.equals("znode.container.checkIntervalMs") ? String.valueOf(Math.max(100, Integer.getInteger(key))) : System.getProperty(key);
     }
 
     private static boolean answers(int port, boolean mustServe) {
