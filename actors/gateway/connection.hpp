@@ -33,6 +33,13 @@ class unanswered_requests {
     list_.push_back({arrived_us, op, static_cast<std::uint32_t>(bytes)});
   }
   bool empty() const { return head_ == list_.size(); }
+  /// The reply to a ping overtakes the requests that wait.
+  request pop_ping() {
+    if (head_ + 1 == list_.size() || list_.back().op != zk::op::ping) return pop();
+    const auto ping = list_.back();
+    list_.pop_back();
+    return ping;
+  }
   request pop() {
     const auto oldest = list_[head_++];
     if (head_ == list_.size()) {

@@ -45,7 +45,7 @@ void request_tracker::on_reply(connection& conn, std::string_view frame, const f
   if (conn.held != 0) {
     --conn.held;  // completed by on_reply_held
   } else {
-    complete_oldest(conn, now_us, error == 0 ? zxid : 0);
+    complete(conn, xid, now_us, error == 0 ? zxid : 0);
   }
   flow_control::on_reply(conn, frame.size(), body, now_us / 1000);
   const auto bytes = frame.size() + (body ? body->size() : 0);
@@ -59,14 +59,14 @@ void request_tracker::on_reply(connection& conn, std::string_view frame, const f
 }
 
 void request_tracker::on_reply_held(connection& conn, std::int64_t now_us) {
-  complete_oldest(conn, now_us, 0);
+  complete(conn, 0, now_us, 0);
   flow_.on_reply_held(conn, now_us / 1000);
 }
 
-void request_tracker::complete_oldest(connection& conn, std::int64_t now_us, zxid_t zxid) {
+void request_tracker::complete(connection& conn, std::int32_t xid, std::int64_t now_us, zxid_t zxid) {
   if (conn.requests.empty())
     throw std::logic_error("a reply without a request on connection " + std::to_string(conn.id));
-  const auto request = conn.requests.pop();
+  const auto request = xid == zk::xid_ping ? conn.requests.pop_ping() : conn.requests.pop();
   flow_.remove_requests(conn, 1, request.bytes);
   const auto latency_us = static_cast<std::uint64_t>(std::max<std::int64_t>(now_us - request.arrived_us, 0));
   auto& counters = port_.counters;

@@ -22,7 +22,7 @@ class request_tracker {
 
  private:
   /// `zxid` is that of the transaction that the request became, or 0.
-  void complete_oldest(connection&, std::int64_t now_us, zxid_t);
+  void complete(connection&, std::int32_t xid, std::int64_t now_us, zxid_t);
   void record_slow(const connection&, const unanswered_requests::request&, std::int64_t now_us, zxid_t);
   void on_connect_response(connection&, jute::reader&);
 
