@@ -9,6 +9,7 @@
 
 #include "actors/io/tls_client.hpp"
 #include "base/text.hpp"
+#include "schema/limit_errors.hpp"
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::zkclient {
@@ -245,7 +246,8 @@ void client::take_frame() {
 void client::send(zk::op op, const std::function<void(jute::writer&)>& body, answer then) {
   connected();
   while (waiting_.size() >= most_waiting) take_frame();
-  queue_request(++last_xid_, op, body);
+  last_xid_ = std::max(last_xid_ + 1, first_xid_for_limit_errors);
+  queue_request(last_xid_, op, body);
   waiting_.push_back(std::move(then));
   if (unsent_.size() > send_at_once) flush();
 }

@@ -92,7 +92,8 @@ struct commit_processor::impl {
       audit,
       preparer.budget,
       {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants, memory}};
-  write_completer completer{state, connections, pending, audit, opener, replies, router, barrier};
+  refused_writes refused{config, clock, state, connections, pending, writes};
+  write_completer completer{state, connections, pending, audit, opener, replies, router, barrier, refused};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
@@ -251,6 +252,7 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.tenants.on_tick(fx);
   parts.tenants.release(parts.router, fx);
   parts.writes.on_tick();
+  parts.refused.on_tick(fx);
   parts.proposals.on_tick();
   if (parts.service.leads()) {
     parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, parts.config.unused_container_timeout_ms,
@@ -345,6 +347,7 @@ void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirro
   parts.barrier.on_role_change();
   if (next != role::looking) parts.state.set_mirroring(mirrors);
   parts.questions.on_role_change();
+  parts.refused.on_role_change(fx);
   parts.roles.on_role(next, epoch, mirrors, transfers, fx);
 }
 

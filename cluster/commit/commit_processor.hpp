@@ -86,6 +86,7 @@ struct settings {
   bool linearizable_reads = false;   ///< for all connections (pipeline/read_barrier.hpp)
   /// A learner forwards the questions for these.
   std::vector<std::string> leader_only_actors{};
+  std::size_t max_refused_writes = 256;  ///< that wait for room (pipeline/refused_writes.hpp)
 };
 
 /// A tenant's rate or a lack of memory has begun or ceased to hold the requests of a connection.

@@ -12,6 +12,7 @@
 #include "cluster/commit/stream.hpp"
 #include "cluster/flow/reply_ledger.hpp"
 #include "cluster/tree/acl.hpp"
+#include "schema/limit_errors.hpp"
 
 namespace troupe::commit {
 
@@ -55,6 +56,13 @@ struct connection {
     return queue.size() < max_waiting_requests && queue.bytes() + bytes <= max_waiting_bytes;
   }
 
+  /// Whether a lack of disk space or memory is reported as an error. ClickHouse would give up its session with the connection.
+  bool takes_limit_errors() const {
+    return on_actor_port(id) || is_clickhouse || first_xid == first_xid_for_limit_errors;
+  }
+
+  bool has_refused_write() const { return queue.front_number() < end_of_refused_write; }
+
   conn_id id = 0;
   state phase = state::fresh;
 
@@ -75,6 +83,8 @@ struct connection {
 
   // ---- requests
   request_queue queue;
+  std::int32_t first_xid = 0;                 ///< the first positive one
+  std::uint64_t end_of_refused_write = 0;     ///< one past its number in `queue` (pipeline/refused_writes.hpp)
   std::uint64_t last_committed_request = 0;   ///< queue number of the last request that became a transaction
   std::list<deferred_frame> deferred_frames;  ///< not looked at yet (pipeline/request_router.hpp)
   std::size_t deferred_bytes = 0;

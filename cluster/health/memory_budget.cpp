@@ -16,6 +16,9 @@ constexpr std::uint64_t large_write_bytes = std::uint64_t{1} << 20;
 /// make the whole ensemble refuse writes.
 constexpr std::uint64_t watches_percent = 25;
 
+/// Watches may grow this far beyond the tree's limit, so that a full tree fails no read.
+constexpr std::uint64_t watch_margin_percent = 2;
+
 /// A few deletes free no page, but must make room for a few creates. Freed memory that is still resident may be of the wrong
 /// size for new znodes, so only this share of it counts as room.
 constexpr std::uint64_t reusable_percent = 2;
@@ -57,7 +60,7 @@ memory_allowance memory_budget::update(const memory_use& use) {
   const auto without_watches = total - use.watches;
   allowed.level = level_;
   allowed.tree_bytes = left_of(share(limit_percent), total - use.tree) / tree_limit_step_bytes * tree_limit_step_bytes;
-  allowed.watch_bytes = std::min(left_of(share(limit_percent), without_watches),
+  allowed.watch_bytes = std::min(left_of(share(limit_percent + watch_margin_percent), without_watches),
                                  std::max(left_of(share(warning_percent), without_watches), share(watches_percent)));
   allowed.restored_watch_bytes = left_of(memory_bytes_, allowed.used_bytes - use.watches);
   // The other half is for replication and checkpoints, and lets the tree grow while the pool is full.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "schema/jute.hpp"
+#include "schema/limit_errors.hpp"
 #include "schema/zookeeper_records.hpp"
 #include "simulator/history/client_codec.hpp"
 
@@ -67,6 +68,8 @@ void client::connect() {
 void client::on_connected(conn_id c) {
   if (c != conn_ || state_ != state::connecting) return;
   state_ = state::handshake;
+  // At a limit, half of the clients get errors as Troupe's commands do, and the writes of the others wait.
+  if (id_ % 2 == 0) next_xid_ = first_xid_for_limit_errors;
   heard_us_ = world_.now_us();
   handshake_call_ = next_call();
   auto& e = record(history::entry::kind::call);

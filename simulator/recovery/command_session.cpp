@@ -1,6 +1,9 @@
 #include "simulator/recovery/command_session.hpp"
 
+#include <algorithm>
+
 #include "schema/expiring.hpp"
+#include "schema/limit_errors.hpp"
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::sim {
@@ -39,7 +42,8 @@ zkclient::typed_reply<Value> command_session::ask(const zkclient::typed_request<
   before_request_();
   std::string header;
   jute::writer out(header);
-  out.i32(++xid_);
+  xid_ = std::max(xid_ + 1, first_xid_for_limit_errors);
+  out.i32(xid_);
   out.i32(static_cast<std::int32_t>(request.op));
   const auto reply = exchange(header + request.body);
   jute::reader in(reply);

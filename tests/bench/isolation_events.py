@@ -13,8 +13,8 @@ import time
 
 import servers
 from raw_client import (
-    CLOSE, CREATE, EXISTS, GET_DATA, MULTI, PING, PING_XID, SET_DATA, SET_WATCHES, SET_WATCHES_XID, Closed, RawClient,
-    create_body, path_and_watch, string, strings)
+    CLOSE, CREATE, EXISTS, FIRST_XID_FOR_LIMIT_ERRORS, GET_DATA, MULTI, PING, PING_XID, SET_DATA, SET_WATCHES, SET_WATCHES_XID,
+    Closed, RawClient, create_body, path_and_watch, string, strings)
 from servers import harness
 
 sys.path.append(str(servers.SOURCE / "tests/chaos"))
@@ -317,6 +317,7 @@ def memory(scene):
     """one client creates 600 MB of znodes; Troupe has memory = 128MiB, ZooKeeper its usual heap"""
     scene.start(memory='"128MiB"')
     client, data = scene.connect(), bytes(500_000)
+    client.xid = FIRST_XID_FOR_LIMIT_ERRORS - 1
 
     def action():
         for number in range(max(scene.size(1200), 280)):

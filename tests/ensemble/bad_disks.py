@@ -6,8 +6,8 @@ import threading
 import unittest
 
 import harness
+import raw_client as raw
 from harness import PATIENCE_S, wait_until
-from kazoo.exceptions import SystemZookeeperError
 from workload import check_trees_are_equal
 
 sys.path.append(str(harness.SOURCE / "tests/chaos"))
@@ -44,6 +44,12 @@ class Disks(unittest.TestCase):
     def create(self, client, data=b""):
         """The zxid of a new znode."""
         return client.create_async("/n-", data, sequence=True, include_data=True).get(timeout=PATIENCE_S)[1].czxid
+
+    def is_refused(self, node):
+        """The shell gets an error where the write of an application would wait."""
+        code, _, errors = harness.run("cli", "-server", self.ensemble.host(node), "create", "-s", "/n-")
+        self.assertTrue(code == 0 or "lacks disk space or memory" in errors, errors)
+        return code != 0
 
     def hold_syncs(self, node, client):
         """Returns once a sync of that node is stuck."""
@@ -114,30 +120,40 @@ class Disks(unittest.TestCase):
         client = self.client(self.followers[0], timeout=40)
         self.disks[self.leader].arm(disk.LOW_SPACE, 0)
         epoch = self.create(client) >> 32
-        wait_until(lambda: self.create(client) >> 32 > epoch, "another epoch")  # a refusal would raise
+        wait_until(lambda: self.create(client) >> 32 > epoch, "another epoch")
+        self.ensemble.server_log().assert_lacks("refusing writes that need space")
         self.assertEqual(self.ensemble.wait_for_all(), self.wait_for_other_leader())
         self.ensemble.wait_for_metric(self.leader, "disk_space_state", equal=2)
         self.ensemble.server_log().assert_count("warning transferring leadership", 1)
 
     def test_writes_are_refused_while_the_voters_with_space_are_no_quorum(self):
         self.start({})
-        client = self.client(self.leader, timeout=40)
-
-        def is_refused():
-            try:
-                return not self.create(client)
-            except SystemZookeeperError:
-                return True
-
+        client = self.client(self.leader, timeout=20)
+        states = []
+        client.add_listener(states.append)
         for node in self.followers:
             self.disks[node].arm(disk.LOW_SPACE, 0)
-        wait_until(is_refused, "writes are refused")
+        wait_until(lambda: self.is_refused(self.leader), "writes are refused")
+        waiting = client.create_async("/waiting")
+        self.ensemble.server_log(self.leader).wait_for("the ensemble's disks are nearly full; see")
         self.ensemble.server_log().assert_count("nearly full disks of nodes %d %d;" % tuple(self.followers), 1)
         said = self.ensemble.tool("limit", "set", "/n", "--requests=1", "--dir=" + self.ensemble.directory, check=False)
         self.assertIn("the disks of a quorum are nearly full", said)
+        self.assertFalse(waiting.ready())
         self.disks[self.followers[0]].disarm()
-        wait_until(lambda: not is_refused(), "writes are accepted beside one nearly full follower")
+        self.assertEqual((waiting.get(timeout=PATIENCE_S), states), ("/waiting", []))
         self.assertEqual(self.ensemble.leader(), self.leader)
+
+    def test_a_ping_that_overtakes_a_refused_write_is_counted_as_a_ping(self):
+        self.ensemble = harness.Ensemble(1, {"ballast": "false"})
+        self.addCleanup(self.ensemble.close)
+        self.stop_and_make_nearly_full([1])
+        self.ensemble.tool("up", "--dir=" + self.ensemble.directory)
+        with raw.RawClient(self.ensemble.address(1)) as client:
+            client.connect(timeout_ms=40_000)
+            client.send_request(raw.CREATE, raw.create_body("/waiting"))
+            client.request(raw.PING, xid=raw.PING_XID)
+            self.assertIn("sid=%#x,lop=PING" % client.session, harness.four_letter_word(self.ensemble.address(1), "cons"))
 
     def stop_and_make_nearly_full(self, nodes):
         self.ensemble.down()
@@ -151,7 +167,7 @@ class Disks(unittest.TestCase):
                 self.addCleanup(self.ensemble.close)
                 self.stop_and_make_nearly_full(nearly_full)
                 self.ensemble.tool("up", "--dir=" + self.ensemble.directory)  # Waiting any longer would give the nodes time to measure.
-                self.assertRaises(SystemZookeeperError, self.create, self.client())
+                self.assertTrue(self.is_refused(1))
 
     def test_a_new_leader_accepts_writes_while_it_expects_the_voter_that_completes_a_quorum_with_space(self):
         self.start({"sync-timeout": "600s"})
@@ -170,7 +186,7 @@ class Disks(unittest.TestCase):
         for node in (1, 2):
             self.start_node(node)
         self.ensemble.server_log().wait_for("nearly full disks of nodes 1;")
-        self.assertRaises(SystemZookeeperError, self.create, self.client(2, timeout=40))
+        self.assertTrue(self.is_refused(2))
 
 
 if __name__ == "__main__":

@@ -24,7 +24,7 @@ def update(size):
 def results_of(address, requests):
     """Returns the set of the error codes."""
     try:
-        client = raw.RawClient(address, timeout_s=harness.PATIENCE_S)
+        client = raw.RawClient(address, timeout_s=harness.PATIENCE_S, limit_errors=True)
         with client.socket:
             client.connect(timeout_ms=600_000)
             return {client.request(*request)[0] for request in requests}

@@ -8,14 +8,14 @@ import struct
 import harness
 import raw_client as raw
 from harness import wait_until
-from kazoo.exceptions import SystemZookeeperError
+from kazoo.exceptions import ConnectionLoss
 from status_reads import wait_for_finding
 
 MIB = 1 << 20
 LIMIT = 64 * MIB
-SYSTEM_ERROR, NO_NODE, QUOTA_EXCEEDED = -1, -101, -125
+SYSTEM_ERROR, NO_NODE = -1, -101
 MULTI_READ, ADD_WATCH = 22, 106
-EPHEMERAL, RECURSIVE = 1, 1
+EPHEMERAL, SEQUENTIAL, RECURSIVE = 1, 2, 1
 
 
 class MemoryLimit(harness.EnsembleTest):
@@ -36,8 +36,8 @@ class MemoryLimit(harness.EnsembleTest):
         with open("/proc/%d/status" % self.ensemble.pid(self.small)) as status:
             self.assertLess(int(re.search(r"RssAnon:\s+(\d+) kB", status.read()).group(1)) * 1024, LIMIT)
 
-    def raw_session(self):
-        client = raw.RawClient(self.ensemble.address(self.small))
+    def raw_session(self, **options):
+        client = raw.RawClient(self.ensemble.address(self.small), **options)
         self.addCleanup(client.socket.close)
         client.connect(timeout_ms=40_000)
         return client
@@ -73,7 +73,7 @@ class MemoryLimit(harness.EnsembleTest):
         def is_full():
             """After a refusal, the memory of a checkpoint becomes free, and the tree can grow again."""
             before = len(paths)
-            with self.assertRaises(SystemZookeeperError):
+            with self.assertRaises(ConnectionLoss):
                 while len(paths) * len(value) < LIMIT:
                     paths.append(client.create("/n-", value, sequence=True))
             return len(paths) == before and self.ensemble.fresh_metrics(self.small)["memory_state"] == 2
@@ -84,9 +84,10 @@ class MemoryLimit(harness.EnsembleTest):
         self.ensemble.server_log(self.small).wait_for("memory is full")
         self.ensemble.server_log(self.leader).wait_for("node %d has room for" % self.small)
 
-        with self.assertRaises(SystemZookeeperError):
-            while True:
-                client.create("/n-", bytes(400), sequence=True)
+        filler = self.raw_session(limit_errors=True)
+        while (error := filler.request(raw.CREATE, raw.create_body("/n-", bytes(400), SEQUENTIAL))[0]) == 0:
+            pass
+        self.assertEqual(error, SYSTEM_ERROR)
         self.ensemble.tool("limit", "set", "/" + "x" * 500, "--requests=1", "--dir=" + self.ensemble.directory)
 
         newcomer = self.client(self.small)
@@ -133,7 +134,7 @@ class ClientBuffers(harness.EnsembleTest):
         return client
 
     def test_1_a_multi_read_may_take_a_quarter_of_what_the_tree_leaves(self):
-        self.assertEqual(self.ask_for(30).reply(1)[0], QUOTA_EXCEEDED)
+        self.assertTrue(self.ask_for(30).is_closed())
         self.assertEqual(self.ask_for(16).reply(1)[0], 0)
 
     def test_2_clients_that_do_not_read_are_closed_instead_of_one_that_reads(self):

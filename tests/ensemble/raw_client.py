@@ -9,6 +9,7 @@ CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_ACL, SET_ACL, GET_CHILDREN, SYNC
 GET_CHILDREN2, CHECK, MULTI, CREATE2, AUTH, SET_WATCHES, CLOSE = 12, 13, 14, 15, 100, 101, -11
 
 WATCH_EVENT_XID, PING_XID, AUTH_XID, SET_WATCHES_XID = -1, -2, -4, -8
+FIRST_XID_FOR_LIMIT_ERRORS = 0x545250
 
 CREATED, DELETED, CHANGED, CHILDREN = 1, 2, 3, 4
 
@@ -41,11 +42,12 @@ class Closed(Exception):
 
 
 class RawClient:
-    def __init__(self, address, timeout_s=20):
+    def __init__(self, address, timeout_s=20, limit_errors=False):
+        """`limit_errors`: like Troupe's commands, the client gets an error when disk space or memory is lacking."""
         self.socket = socket.create_connection(address, timeout=timeout_s)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.buffer = b""
-        self.xid = 0
+        self.xid = FIRST_XID_FOR_LIMIT_ERRORS - 1 if limit_errors else 0
         self.events = []
 
     def __enter__(self):

@@ -29,7 +29,7 @@ class MeasuredTest(harness.EnsembleTest):
 
     def setUp(self):
         self.leader = self.ensemble.wait_for_all()
-        self.writer = raw.RawClient(self.ensemble.address(self.leader), timeout_s=harness.PATIENCE_S)
+        self.writer = raw.RawClient(self.ensemble.address(self.leader), timeout_s=harness.PATIENCE_S, limit_errors=True)
         self.addCleanup(self.writer.socket.close)
         self.writer.connect(timeout_ms=600_000)
 

@@ -9,7 +9,7 @@ import unittest
 
 import harness
 from harness import wait_until
-from kazoo.exceptions import KazooException, SystemZookeeperError
+from kazoo.exceptions import ConnectionLoss, KazooException
 from workload import check_trees_are_equal
 
 CLONE_NEWNS = 0x20000
@@ -80,17 +80,20 @@ class SmallDisk(harness.EnsembleTest):
 
     def test_1_writes_are_refused_below_min_free_space_until_there_is_room(self):
         self.begin()
-        self.assertIsInstance(self.write(), SystemZookeeperError)
+        session = self.writer.client_id
+        self.write()  # The records are too large to wait for room.
+        self.ensemble.server_log().wait_for("the ensemble's disks are nearly full")
         self.assertGreater(len(self.written), 20)
-        self.assertEqual(self.writer.get(self.written[0])[0], RECORD)  # reads need no room
+        self.assertEqual(self.writer.retry(self.writer.get, self.written[0])[0], RECORD)  # reads need no room
         self.resize_disk(ROOMY_MB)
 
         def taken():
             try:
                 return self.writer.create(self.home + "/n-", RECORD, sequence=True)
-            except SystemZookeeperError:
+            except ConnectionLoss:
                 return None
         self.written.append(wait_until(taken, "writes are taken again"))
+        self.assertEqual(self.writer.client_id, session)
         self.check_written()
 
     def test_2_nodes_that_cannot_write_stop_and_say_why_and_serve_again_when_there_is_room(self):

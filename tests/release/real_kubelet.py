@@ -8,7 +8,7 @@ import time
 from typing import Any, Callable, Iterator
 
 from kazoo.client import KazooClient
-from kazoo.exceptions import SystemZookeeperError
+from kazoo.exceptions import ConnectionLoss
 
 import artifacts
 import cluster_dns
@@ -88,7 +88,7 @@ class RealKubelet(UnderWrites):
     def fill_memory(self) -> None:
         client = self.connect()
         client.create("/large")
-        with self.assertRaises(SystemZookeeperError):
+        with self.assertRaises(ConnectionLoss):
             for number in range(512):
                 client.create(f"/large/{number}", bytes(MIB // 2))
         harness.close_client(client)

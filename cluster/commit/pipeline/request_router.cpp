@@ -42,6 +42,15 @@ bool would_overtake_read(const connection& client, std::string_view frame) {
   return op != zk::op::ask && op != zk::op::ping && op != zk::op::close_session && about(op).by != service::read;
 }
 
+/// The end of the session may overtake, so that its locks are released.
+bool would_overtake_refused_write(const connection& client, std::string_view frame) {
+  if (!client.has_refused_write()) return false;
+  jute::reader in(frame);
+  in.i32();  // xid
+  const auto op = static_cast<zk::op>(in.i32());
+  return op != zk::op::ping && op != zk::op::close_session;
+}
+
 }  // namespace
 
 bool request_router::is_blocked(const connection& client) const {
@@ -66,7 +75,8 @@ bool request_router::hold_connect_request(connection& client, std::string_view f
 
 bool request_router::hold_read(connection& client, std::string_view frame, frame_arrival arrival) {
   if (client.phase == connection::state::fresh) return hold_connect_request(client, frame);
-  if (would_overtake_read(client, frame)) return true;  // The reply to that read schedules the connection.
+  // The reply to the earlier request schedules the connection.
+  if (would_overtake_read(client, frame) || would_overtake_refused_write(client, frame)) return true;
   // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
   const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
   if (!may_await_proposal && !to_.barrier.applies_to(client)) return false;
@@ -118,6 +128,7 @@ void request_router::route(connection& client, std::string_view frame, effects& 
   const auto xid = in.i32();
   const auto op = static_cast<zk::op>(in.i32());
   if (!in.ok()) return connections_.close(client, fx);
+  if (client.first_xid == 0 && xid > 0) client.first_xid = xid;
   on_request(client, xid, op, in.rest(), fx);
 }
 

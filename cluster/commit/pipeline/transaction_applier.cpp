@@ -9,13 +9,14 @@ void transaction_applier::apply(const log_record& record, effects& fx) {
   count_work(6 + work_of_bytes(record.payload.size()) / 4);
   wire::flat_message message(record.payload);
   const auto transaction = message.get<wire::Transaction>();
+  const auto origin = transaction.getOriginNode();
+  if (origin == self_) completer_.before_apply(transaction.getRequestId(), fx);
   const auto previous = replica_.zxid();
   replica_.apply(record.zxid, transaction, fx.tree_sums);
   if (service_.leads()) preparation_.applied();
   if (replica_.applied_member_change()) preparation_.ensemble.changing = false;
   // A client must see the event of a watch before any reply that shows the change.
   publisher_.publish(record, previous, fx.stream);
-  const auto origin = transaction.getOriginNode();
   const auto requester = origin == self_ ? pending_.peek(transaction.getRequestId()).conn : conn_id{0};
   audit_.record_session_end(transaction.getSession(), replica_.applied(), fx);
   disconnect_if_moved(transaction.getSession(), origin, fx);

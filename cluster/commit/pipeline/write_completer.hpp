@@ -9,6 +9,7 @@
 
 #include "cluster/commit/clients/audit_recorder.hpp"
 #include "cluster/commit/clients/session_opener.hpp"
+#include "cluster/commit/pipeline/refused_writes.hpp"
 #include "cluster/commit/pipeline/reply_sequencer.hpp"
 #include "cluster/commit/pipeline/request_router.hpp"
 
@@ -18,7 +19,7 @@ class write_completer {
  public:
   write_completer(const replica& state, connection_table& connections, pending_requests& pending,
                   const audit_recorder& audit, session_opener& opener, reply_sequencer& replies, request_router& router,
-                  read_barrier& barrier)
+                  read_barrier& barrier, refused_writes& refused)
       : replica_(state),
         connections_(connections),
         pending_(pending),
@@ -26,8 +27,10 @@ class write_completer {
         opener_(opener),
         replies_(replies),
         router_(router),
-        barrier_(barrier) {}
+        barrier_(barrier),
+        refused_(refused) {}
 
+  void before_apply(std::uint64_t id, effects& fx) { refused_.before_apply(id, fx); }
   /// The replica has just applied the transaction of request `id`. `result`: the reply of a request type.
   void on_applied(std::uint64_t id, std::string_view result, effects&);
   void on_outcomes(std::vector<reply_only>, effects&);
@@ -51,6 +54,7 @@ class write_completer {
   reply_sequencer& replies_;
   request_router& router_;
   read_barrier& barrier_;
+  refused_writes& refused_;
   std::deque<reply_only> outcomes_;
 };
 

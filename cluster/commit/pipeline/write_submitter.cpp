@@ -14,8 +14,7 @@ bool write_submitter::submit(connection& client, waiting&& request, std::string_
   const auto op = request.op;
   const auto xid = request.xid;
   request.creds = client.creds;
-  // The body is copied only if a failover or the audit log may need it.
-  if (settings_.patience_without_leader_ms > 0 || settings_.audits) request.request = body;
+  request.request = body;
   if (op == zk::op::close_session) client.phase = connection::state::closing;
   client.largest_write_bytes = std::max(body.size(), client.queue.empty() ? 0 : client.largest_write_bytes);
   const auto id = pending_.add(client.id, client.queue.push(std::move(request)));

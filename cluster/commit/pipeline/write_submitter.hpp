@@ -29,7 +29,7 @@ class write_submitter {
   bool submit(connection&, waiting&& request, std::string_view body, effects&);
   /// Sends a sync that belongs to no connection, and returns its id. It is not resent to a new leader.
   std::uint64_t submit_own_sync(effects&);
-  /// Sends a queued write to a new leader under its old id.
+  /// Sends a queued write to the leader again.
   void resend(std::uint64_t id, session_id, const waiting& request, effects&);
   /// Leading: a follower has forwarded a write.
   void on_forwarded(node_id origin, const forwarded_request& request, effects& fx) {

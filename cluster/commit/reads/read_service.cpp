@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/hex.hpp"
 #include "base/work.hpp"
 #include "cluster/commit/call_context.hpp"
 #include "cluster/commit/operation_table.hpp"
@@ -138,8 +139,21 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     }
     reader.ledger = &ledger_;
     const auto warnings = fx.log.size();
+    const auto items = fx.stream.items.size();
     shared = answer_read(replica_.db(), reader, xid, op, body, fx.stream);
     if (fx.log.size() != warnings) ++fx.memory_refusals;
+    if (op == zk::op::multi_read && !client.takes_limit_errors() &&
+        error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::quota_exceeded) {
+      // ZooKeeper's client drops the connection over a reply that is too large, and only then do applications split the batch.
+      fx.stream.items.resize(items);
+      fx.stream.bytes.resize(reply_begin);
+      fx.log.resize(warnings);
+      fx.log.push_back("closed the connection of session " + to_hex(client.session) +
+                       ": the reply to its multiRead exceeds " + std::to_string(reader.multi_read_limit_bytes >> 20) +
+                       " MiB, the limit at the present free memory; read fewer znodes at once");
+      connections_.close(client, fx);
+      return false;
+    }
   } else {
     return answer_other(client, xid, op, body, fx);
   }

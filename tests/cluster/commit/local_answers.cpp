@@ -101,12 +101,16 @@ TEST_CASE_FIXTURE(local_fixture,
   CHECK(c.call(op::multi, multi_body({{op::get_data, path_watch("/")}})).error() == err::marshalling_error);
 }
 
-TEST_CASE_FIXTURE(local_fixture, "a multiRead that asks for too much is refused instead of filling the memory") {
+TEST_CASE_FIXTURE(local_fixture,
+                  "a multiRead that asks for too much costs the connection instead of filling the memory") {
   c.call(op::create, create_body("/a", std::string(1 << 20, 'x')));
   std::vector<std::pair<op, std::string>> reads(63, {op::get_data, path_watch("/a")});
   CHECK(c.call(op::multi_read, multi_body(reads)).error() == err::ok);
   reads.resize(100'000, reads[0]);
-  CHECK(c.call(op::multi_read, multi_body(reads)).error() == err::quota_exceeded);
+  c.send(op::multi_read, multi_body(reads));
+  CHECK(c.ended());
+  CHECK_FALSE(c.take().has_value());
+  CHECK(e.warnings.back().find("multiRead exceeds 64 MiB") != std::string::npos);
 }
 
 TEST_CASE("who knows the password of superDigest may do everything, and nobody else") {

@@ -2,6 +2,7 @@
 
 #include "cluster/tree/memory_cost.hpp"
 #include "harness.hpp"
+#include "schema/limit_errors.hpp"
 
 using namespace troupe;
 using namespace troupe::test;
@@ -14,7 +15,9 @@ struct limited_memory {
 
   limited_memory() {
     c.connect();
-    c.call(op::create, create_body("/a", "12345"));
+    c.send(op::create, create_body("/a", "12345"), first_xid_for_limit_errors);
+    e.commit();
+    c.take();
   }
   std::size_t tree_bytes() { return e.at(1).database().memory_bytes(); }
   void leave_room(std::size_t bytes) { e.at(1).on_tree_limit(tree_bytes() + bytes, 3); }

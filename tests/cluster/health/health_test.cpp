@@ -305,7 +305,8 @@ TEST_CASE("the tree may take what the other parts leave, and many watches stop b
   CHECK(allowed.watch_bytes == 560 * mib);
   CHECK(allowed.restored_watch_bytes == 810 * mib);
   CHECK(budget.update({.tree = 584 * mib}).watch_bytes == 250 * mib);
-  CHECK(budget.update({.tree = 784 * mib}).watch_bytes == 100 * mib);
+  CHECK(budget.update({.tree = 784 * mib}).watch_bytes == 120 * mib);
+  CHECK(budget.update({.tree = 884 * mib}).watch_bytes == 20 * mib);
   allowed = budget.update({.buffers = 2000 * mib});
   CHECK(allowed.tree_bytes == 0);
   CHECK(allowed.watch_bytes == 0);

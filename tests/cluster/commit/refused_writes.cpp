@@ -1,0 +1,147 @@
+// What clients see while the leader refuses writes for lack of disk space or memory.
+
+#include <algorithm>
+
+#include "harness.hpp"
+#include "schema/limit_errors.hpp"
+
+using namespace troupe;
+using namespace troupe::test;
+
+namespace {
+
+struct full_disks {
+  ensemble e{2, {.patience_without_leader_ms = 2'500, .max_refused_writes = 2}};
+  client c{e, 2};
+
+  full_disks() {
+    c.connect().call(op::create, create_body("/lock", "", 1));
+    e.at(1).on_space(true);
+  }
+  void refuse(client& writer, std::string_view path, std::string_view data = "") {
+    writer.send(op::create, create_body(path, data));
+    e.commit();
+  }
+  void make_room() {
+    e.at(1).on_space(false);
+    e.at(1).on_tree_limit(UINT64_MAX, 0);
+    e.tick(1000);
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(full_disks,
+                  "a refused write is tried again only after a sign of life, and is applied once when there is room") {
+  std::string cause = "disks are nearly full";
+  SUBCASE("disks") {}
+  SUBCASE("memory") {
+    e.at(1).on_space(false);
+    e.at(1).on_tree_limit(0, 1);
+    cause = "memory limit";
+  }
+  refuse(c, "/a");
+  for (int i = 0; i < 30; ++i) e.tick(100);
+  CHECK(e.confirms == 2);
+  CHECK(std::ranges::any_of(e.warnings, [&](const auto& line) { return line.find(cause) != line.npos; }));
+  c.send(op::ping, "", zk::xid_ping);
+  CHECK(c.take().value().xid() == zk::xid_ping);
+  const auto transactions = e.records.size();
+  make_room();
+  CHECK(c.take().value().error() == err::ok);
+  e.tick(1000);
+  CHECK(e.records.size() == transactions + 1);
+  CHECK(c.call(op::exists, path_watch("/a")).error() == err::ok);
+}
+
+TEST_CASE_FIXTURE(full_disks, "a refused write that cannot wait costs the connection, but not the session") {
+  SUBCASE("a read follows") {
+    refuse(c, "/a");
+    c.send(op::exists, path_watch("/"));
+  }
+  SUBCASE("a write follows") {
+    refuse(c, "/a");
+    c.send(op::del, path_version("/lock"));
+  }
+  SUBCASE("a second write is refused") {
+    c.send(op::create, create_body("/b"));
+    refuse(c, "/a");
+  }
+  SUBCASE("it is large") { refuse(c, "/a", std::string(4096, 'x')); }
+  CHECK_FALSE(c.ended());
+  make_room();
+  CHECK(c.ended());
+  CHECK_FALSE(c.take().has_value());
+  CHECK(e.db().find("/a") == nullptr);
+  CHECK(e.db().find("/lock") != nullptr);
+}
+
+TEST_CASE_FIXTURE(full_disks, "a client gets the error if a write in flight overtakes its refused write") {
+  c.send(op::create, create_body("/a"));
+  c.send(op::del, path_version("/lock"));
+  c.send(op::close_session);
+  e.commit(1);
+  const auto before = e.db().zxid();
+  SUBCASE("that write is applied") { e.commit(); }
+  SUBCASE("that write is slow") { e.tick(1000); }
+  SUBCASE("the leader is lost") { e.role(2, commit::role::looking); }
+  const auto reply = c.take().value();
+  CHECK(reply.error() == err::system_error);
+  CHECK(reply.zxid == before);
+  e.tick(1000);
+  CHECK(c.ended());
+  CHECK_FALSE(c.take().has_value());
+}
+
+TEST_CASE_FIXTURE(full_disks, "a request that arrives during a successful retry follows the write") {
+  refuse(c, "/a");
+  e.at(1).on_space(false);
+  e.step(2, 20'000, [&](auto& node, auto& fx) { node.on_tick(e.now_ms + 1000, fx); });
+  c.send(op::exists, path_watch("/a"));
+  e.commit();
+  e.take_turn(2);
+  CHECK(c.take().value().error() == err::ok);
+  CHECK(c.take().value().error() == err::ok);
+}
+
+TEST_CASE_FIXTURE(full_disks, "the number of waiting writes is limited") {
+  client second{e, 2};
+  client third{e, 2};
+  refuse(c, "/a");
+  refuse(second.connect(), "/b");
+  refuse(third.connect(), "/c");
+  e.tick(1000);
+  CHECK_FALSE(second.ended());
+  CHECK(third.ended());
+}
+
+TEST_CASE_FIXTURE(full_disks, "a waiting write is not applied after its client has left") {
+  refuse(c, "/a");
+  SUBCASE("it has disconnected") { c.lost(); }
+  SUBCASE("it has closed its session") { c.send(op::close_session); }
+  SUBCASE("it has moved to another node") {
+    client moved{e, 1};
+    moved.ask_again(c.session);
+    e.commit();
+    SUBCASE("under the same leader") {}
+    SUBCASE("before an election") {
+      e.role(1, commit::role::looking);
+      e.role(2, commit::role::looking);
+      e.role(1, commit::role::leading, 2);
+      e.role(2, commit::role::following, 2);
+    }
+  }
+  make_room();
+  CHECK(e.db().find("/a") == nullptr);
+}
+
+TEST_CASE_FIXTURE(full_disks, "only the first xid of a connection asks for errors") {
+  client command{e, 2};
+  command.connect().send(op::create, create_body("/a"), first_xid_for_limit_errors);
+  c.send(op::create, create_body("/a"), first_xid_for_limit_errors);
+  e.commit();
+  CHECK(command.take().value().error() == err::system_error);
+  CHECK_FALSE(c.take().has_value());
+  make_room();
+  CHECK(command.call(op::create, create_body("/b")).error() == err::ok);
+}
