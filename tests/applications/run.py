@@ -15,7 +15,7 @@ import sys
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE / "rig"), str(HERE.parent / "support"), str(HERE.parent / "migration")]
+sys.path[:0] = [str(HERE / "rig"), *(str(HERE.parent / folder) for folder in ("support", "migration", "ensemble"))]
 
 import events  # noqa: E402
 import packages  # noqa: E402
@@ -112,7 +112,7 @@ def print_table(rows):
 def has_failed(row, control):
     """A restart after a limit is acceptable only if the application needs one after ZooKeeper's full disks too."""
     outcomes = row.values()
-    return events.FAILED in outcomes or (events.RESTARTED in outcomes and control.get("full-disks") == events.SURVIVED)
+    return events.FAILED in outcomes or (events.RESTARTED in outcomes and control.get("full-disks") != events.RESTARTED)
 
 
 def main():

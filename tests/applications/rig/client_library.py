@@ -7,13 +7,14 @@ exits if its session expires, or if /holder exists, which means that two process
 
 import events
 import harness
-from application import Application
+from application import Application, Failure
 from servers import superuser
 from zoo_servers import SUPERUSER
 
 
 class ClientLibrary(Application):
     left_out = events.LIMITS  # They would only test the error handling of our own programs.
+    holder = None
 
     def command(self):
         raise NotImplementedError
@@ -25,6 +26,17 @@ class ClientLibrary(Application):
         for name in ("first", "second"):
             self.spawn(name, [*self.command(), self.connect, name, f"{self.directory}/"])
         self.spawn_driver([*self.command(), self.connect, "driver", f"{self.directory}/"])
+
+    def kill(self, name):
+        super().kill(name)
+        self.holder = None
+
+    def read(self):
+        holder = self.active()
+        if self.holder not in (None, holder):
+            raise Failure(f"{self.holder} has lost the lock to {holder}")
+        self.holder = holder
+        return super().read()
 
     def own_events(self, server):
         return {"throttled": self.throttle} if server == "troupe" else {}

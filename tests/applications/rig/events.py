@@ -1,18 +1,24 @@
 """What happens to every application. The runner checks the work after each event. An event may return an outcome other than SURVIVED."""
 
 import contextlib
+import pathlib
+import re
 import signal
 import subprocess
 import time
 
-from kazoo.exceptions import ConnectionLoss, KazooException, SystemZookeeperError
+from kazoo.exceptions import KazooException
 
 import harness
+import raw_client as raw
 from application import GROUP, SESSION_TIMEOUT_MS, wait_for
 from mirror_nodes import MirrorNodes
-from servers import DISK_BYTES, close_and_keep_logs, superuser
+from servers import DISK_BYTES, MEMORY_MIB, Troupe, close_and_keep_logs, superuser
 
-SURVIVED, RESTARTED, FAILED = "yes", "after a restart", "FAILED"
+SURVIVED, UNAFFECTED, RESTARTED, FAILED = "yes", "no write refused", "after a restart", "FAILED"
+SEQUENTIAL = 2
+FILLER_BYTES = 500_000
+FULL_TREE_BYTES = 0.77 * (MEMORY_MIB << 20)
 # Long enough for the session of a killed process to expire, and for its successor to try to take over.
 OUTAGE_S = SESSION_TIMEOUT_MS / 1000 + 15
 # A failover takes little more than the session timeout.
@@ -60,16 +66,23 @@ def rolling_restart(application, work):
     application.servers.rolling_restart()
 
 
+def _logged_refusals(servers):
+    return sum(pathlib.Path(servers.path(node, "log")).read_bytes().count(b"clients cannot write") for node in servers.nodes)
+
+
 def _outage(application, work, full):
     """The application must fail over while the servers refuse writes. Does it recover by itself once they have room?"""
     name = _active(application)
+    servers = application.servers
     with full:
         application.kill(name)
+        refusals = _logged_refusals(servers)
         time.sleep(OUTAGE_S)
+        is_affected = not isinstance(servers, Troupe) or _logged_refusals(servers) > refusals
     if work.resumes():
         _wait_for_successor(application, name)
         application.start_again(name)
-        return SURVIVED
+        return SURVIVED if is_affected else UNAFFECTED
     application.restart_all()
     return RESTARTED
 
@@ -100,16 +113,23 @@ def _full_disks(servers):
 
 @contextlib.contextmanager
 def _full_memory(servers):
-    with superuser(servers.connect) as client:
-        client.create("/filler")
-        for size in (500_000, 10_000, 100):
-            with contextlib.suppress(ConnectionLoss, SystemZookeeperError):
-                for _ in range(10_000):
-                    client.create("/filler/", bytes(size), sequence=True)
-        try:
-            yield
-        finally:
-            client.retry(client.delete, "/filler", recursive=True)
+    """Checkpoints and expired sessions free memory. So that no write slips through, 10 MB of watches take one node well past the limit."""
+    with raw.RawClient(servers.address(servers.wait_for_leader()), harness.PATIENCE_S, limit_errors=True) as filler:
+        def is_full():
+            while filler.request(raw.CREATE, raw.create_body("/filler/", bytes(FILLER_BYTES), SEQUENTIAL))[0] == 0:
+                pass
+            metrics = harness.four_letter_word(filler.socket.getpeername(), "mntr", harness.PATIENCE_S)
+            return int(re.search(r"zk_memory_tree_bytes\s+(\d+)", metrics)[1]) > FULL_TREE_BYTES
+
+        filler.connect(timeout_ms=120_000)
+        assert filler.request(raw.CREATE, raw.create_body("/filler"))[0] == 0
+        wait_for(is_full, "the tree is full")
+        for number in range(20):
+            absent = raw.strings([f"/{number}".ljust(FILLER_BYTES, "x")])
+            filler.request(raw.SET_WATCHES, bytes(8) + raw.strings([]) + absent + raw.strings([]), raw.SET_WATCHES_XID)
+        yield
+    code, _, errors = harness.run("cli", "-server", servers.connect, "deleteall", "/filler")
+    assert code == 0, errors
 
 
 def full_disks(application, work):

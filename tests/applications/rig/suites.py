@@ -22,6 +22,7 @@ from application import JAVA, LOG4J
 JUNIT = ("org.junit.jupiter:junit-jupiter:5.14.2", "org.junit.platform:junit-platform-launcher:1.14.2")
 SHIM = ("shim/RunTests.java", "shim/ExternalServer.java")
 CURATOR_VERSION = "5.9.0"
+CURATOR_ABSTRACT_CLASSES = (".TestEventOrdering", ".TestInterProcessMutexBase")
 CLASSES_AT_ONCE = 4  # The tests mostly wait.
 CLASS_DEADLINE_S = 1800
 PASSED, FAILS_ON_BOTH, DIFFERS = "passed", "fail on both", "differ"
@@ -43,6 +44,7 @@ def _curator():
                                "com.fasterxml.jackson.dataformat:jackson-dataformat-yaml:2.18.1", "org.slf4j:slf4j-reload4j:1.7.36")
     files = (file for jar in libraries.split(":") if jar.endswith("-tests.jar") for file in zipfile.ZipFile(jar).namelist())
     classes = [file.removesuffix(".class").replace("/", ".") for file in files if re.search(r"/(Test\w+|\w+Tests?)\.class$", file)]
+    classes = [name for name in classes if not name.endswith(CURATOR_ABSTRACT_CLASSES)]
     return packages.javac(libraries, *SHIM, "shim/ZooKeeperServerEmbeddedAdapter.java"), sorted(classes)
 
 

@@ -1,0 +1,11 @@
+"""The client of ZooKeeper 3.4, which old applications still bundle."""
+
+import packages
+from scenarios import client_java
+
+
+class Scenario(client_java.Scenario):
+    version = "3.4.10"  # 3.4.14 cannot resolve any address on Java 17.
+
+    def install(self):
+        self.classpath = packages.javac(packages.maven(f"org.apache.zookeeper:zookeeper:{self.version}"), "Driver.java", "JavaClient.java")
