@@ -35,7 +35,7 @@ using broadcast_inbox =
               msg::send_queue, msg::joined_history, msg::receiving, msg::log_read_done, msg::records_read,
               msg::snapshot_chunk, msg::installed, msg::tree_sums, msg::touched, msg::hand_over, msg::ensemble_level,
               health::node_health, msg::progress_wanted, mirror::tail_answers, msg::take_over, msg::checkpointer_alive,
-              msg::tick>;
+              msg::listed_members, msg::tick>;
 
 using commit_inbox =
     io::inbox<request_batch, msg::requeued, msg::local, msg::turn, msg::expired, msg::replaced, msg::peer_release,
@@ -77,7 +77,7 @@ using supervisor_inbox =
     io::inbox<msg::fatal, msg::members, msg::shut_down, msg::actors_stopped, msg::handed_over, msg::role>;
 using status_inbox = io::inbox<msg::replication_state, msg::peer_frames, msg::listed_members>;
 using backup_inbox = io::inbox<msg::progress, msg::peer_frames>;
-using port_mover_inbox = io::inbox<msg::members, msg::role, msg::tick>;
+using port_mover_inbox = io::inbox<msg::members, msg::role, msg::expected_address, msg::tick>;
 using kerberos_inbox = io::inbox<commit::kerberos_step>;
 using feed_inbox = io::inbox<msg::committed, msg::past_records>;
 using node_actors_inbox = io::inbox<msg::questions, msg::restart_actor, msg::role, msg::shut_down>;

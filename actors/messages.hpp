@@ -98,16 +98,15 @@ struct replication_state {
   zab::membership members;
   std::bitset<256> connected;
 };
-/// Reloader -> status: `members` as the configuration file has it now.
+/// Reloader -> status, broadcast: `members` as the configuration file has it now.
 struct listed_members {
   zab::membership members;
-  bool is_followed = false;  ///< the key members-from-file
 };
 /// Status -> log writer: for the next start.
 struct listed_fingerprint {
   std::string text;
 };
-/// Status -> commit, on the leader, for as long as an edit is pending.
+/// Status -> commit, on the leader.
 struct members_files {
   std::int64_t version = 0;  ///< of the membership at that time
   std::vector<troupe::members::members_file> list;
@@ -170,6 +169,10 @@ struct receiving {
 /// Broadcast -> links.
 struct drop_link {
   node_id peer;
+};
+/// Links -> port mover: a peer refuses this node unless it answers there.
+struct expected_address {
+  endpoint where;
 };
 /// Port mover -> links: this node serves clients there from now on.
 struct client_address {

@@ -59,6 +59,7 @@ inline constexpr level_row level_table[] = {
     {"Hello.clients", 1},
     {"AckEpoch.isNew", 1},
     {"Zab.noVote", 1},
+    {"Zab.epochs", 1},
     {"AckEpoch.copied", 1},
     {"Zab.reached", 1},
     {"Reach.node", 1},

@@ -62,6 +62,7 @@ struct Zab {
   awaitedPing @28 :UInt64;     # with replies: they are valid once a quorum has confirmed this round; 0: at once
   freeMemory @29 :UInt64;      # with ping: of the voter that has least, in bytes; 0: unknown
   memories @30 :Memories;      # with ping, now and then
+  epochs @31 :Text;            # with leaderInfo: those of the leader's log, in the form of Introduction.epochs
 }
 
 struct Progress {

@@ -629,7 +629,9 @@ void ensemble::resume_checkpoint(node_id id) {
 }
 
 void ensemble::reload(node_id id) {
-  if (at(id).up) at(id).inboxes.status.send(listed_members_of(config_of(id)));
+  if (!at(id).up) return;
+  at(id).inboxes.broadcast.send(listed_members_of(config_of(id)));
+  at(id).inboxes.status.send(listed_members_of(config_of(id)));
 }
 
 void ensemble::wipe(node_id id) {

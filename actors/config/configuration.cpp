@@ -93,6 +93,7 @@ void node_config::take_members(const zab::membership& now) {
 zab::membership node_config::membership() const {
   zab::membership result;
   result.moved = moved;
+  result.from_file = members_from_file;
   for (const auto& m : members) {
     zab::member one{m.id, m.observer, m.weight, m.group};
     one.address = m.address;

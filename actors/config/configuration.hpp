@@ -95,9 +95,11 @@ struct node_config {
 
   // ---- peers
   std::optional<endpoint> peer_address;
-  std::vector<member_config> members;  ///< sorted by id; empty for a standalone node
-  bool moved = false;                  ///< not a key: zab::membership::moved, after take_members
-  node_id fenced_by = 0;               ///< not a key: persistence::read_fence
+  std::vector<member_config> members;     ///< sorted by id; empty for a standalone node
+  bool moved = false;                     ///< not a key: zab::membership::moved, after take_members
+  node_id fenced_by = 0;                  ///< not a key: persistence::directory_state::fenced_by
+  bool is_lone_clone = false;             ///< not a key: the data has the mark of one
+  std::vector<zab::member> file_members;  ///< not a key: `members` before take_members
   bool auto_bootstrap{};
   std::filesystem::path link_secret;
   std::filesystem::path second_link_secret;

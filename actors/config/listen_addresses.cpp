@@ -70,7 +70,7 @@ std::optional<endpoint> wanted_peer_address(const node_config& file, const zab::
   const auto own = std::find_if(file.members.begin(), file.members.end(), [&](auto& m) { return m.id == file.id; });
   if (own == file.members.end() || !file.peer_address) return listed->address;
   const auto& configured = *file.peer_address;
-  const bool never_reconfigured = now.version == 0 && now.former.empty();
+  const bool never_reconfigured = now.version == 0 && now.former.empty() && !now.from_file;
   // The file describes a port mapping or a proxy: the list says nothing about the port on this side of it.
   const bool is_mapped = configured.port != own->address.port;
   if (never_reconfigured || is_mapped) return configured;
@@ -95,6 +95,7 @@ client_address_state under_membership(client_address_state state, node_id self, 
   if (entry.port == 0 || entry == *state.listed) return state;
   state.listed = entry;
   if (now.version != 0) state.wanted = moved_address(state.configured, entry);
+  if (now.from_file) state.wanted.host = state.configured.host;  // The entry may come from the file of another node.
   return state;
 }
 

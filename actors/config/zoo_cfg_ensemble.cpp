@@ -162,11 +162,10 @@ std::optional<std::int64_t> read_myid(translation& to, const std::filesystem::pa
   return id;
 }
 
-/// With such data, the address in a single server line tells a clone from the last member of an ensemble that shrinks.
-bool has_data_of_several_members(const std::filesystem::path& data) {
+/// A node with such data has a peer port, whose address a single server line gives too.
+bool has_data_of_member(const std::filesystem::path& data) {
   try {
-    const auto known = *persistence::read_directory(data / "troupe").members;
-    return known && known->members.size() > 1;
+    return persistence::read_directory(data / "troupe").members->has_value();
   } catch (const std::exception&) {
     return false;  // The node reports that when it opens its data.
   }
@@ -184,8 +183,7 @@ ensemble_facts translate_ensemble(translation& to) {
   to.set_flag("reconfig", has_reconfig, "reconfigEnabled");
   to.set_flag("members-from-file", !has_reconfig, "reconfigEnabled");
   ensemble_facts facts;
-  facts.is_standalone =
-      servers.empty() || (servers.size() == 1 && may_be_standalone && !has_data_of_several_members(data));
+  facts.is_standalone = servers.empty() || (servers.size() == 1 && may_be_standalone && !has_data_of_member(data));
   if (!data.empty()) guard_zookeeper_data(to, data, facts.is_standalone);
   if (servers.empty()) return facts;
   if (!facts.is_standalone) translate_members(to, servers);

@@ -116,6 +116,10 @@ caf::behavior broadcast_actor::begin_zab() {
         peer_.on_joined_history(effects_);
         dispatch();
       },
+      [this](boxed<msg::listed_members>& m) {
+        peer_.on_file(m->members, effects_);
+        dispatch();
+      },
       [this](boxed<msg::receiving>& m) {
         peer_.on_receiving(m->peer, env_.monotonic_ms(), effects_);
         dispatch();

@@ -41,6 +41,8 @@ caf::behavior broadcast_actor::stand_by() {
       io::ignore<msg::receiving>{}, io::ignore<msg::send_queue>{},  // Only a leader limits its send queues.
       // ZAB watches the checkpointer from the cut-over on.
       io::ignore<msg::checkpointer_alive>{},
+      // A mirror keeps the members that it has started with.
+      io::ignore<msg::listed_members>{},
       // Only ZAB causes these.
       io::ignore<msg::proposals>{}, io::ignore<msg::decided>{}, io::ignore<msg::records_read>{},
       io::ignore<msg::snapshot_chunk>{});

@@ -344,7 +344,9 @@ void commit_actor::on_members(const zab::membership& now) {
   for (auto& m : now.members) ids.push_back(m.id);
   releases_.set_members(ids);
   stats_.voters = now.voters();
-  stats_.members.set(members::with_listed_ports(now, settings_.processor.listed_members), settings_.processor.self);
+  // Scripts stop the nodes that `conf` no longer lists, and a change needs those until its second record.
+  if (now.former.empty())
+    stats_.members.set(members::with_listed_ports(now, settings_.processor.listed_members), settings_.processor.self);
   raise_level();
   dispatch();
 }
@@ -354,7 +356,7 @@ void commit_actor::follow_files(const msg::members_files& files) {
   auto lines = processor_.follow_files(files.list, env_.wall_ms(), effects_);
   if (lines.empty()) return;
   std::ranges::replace(lines, '\n', ' ');
-  spdlog::info("the configuration files of a quorum agree on a membership change; proposing " + lines);
+  spdlog::info("the configuration files agree on a membership change; proposing " + lines);
 }
 
 void commit_actor::raise_level() {
@@ -368,6 +370,8 @@ void commit_actor::found_ensemble() {
   if (proposed_ensemble_id_ == 0) return;
   const auto applied = processor_.database().zxid();
   zab::ensemble_identity identity{proposed_ensemble_id_, 0, env_.wall_ms(), !settings_.marked_new && applied == 0};
+  // It may be a member under a wrong file, so it gives way like a node that has bootstrapped itself.
+  if (settings_.is_lone_clone) identity.automatic = true;
   if (applied != 0) identity.ancestors = inherited_.child(identity.id, applied).ancestors;
   identity.wanted_voters = wanted_voters_;
   processor_.found_ensemble(identity, effects_);

@@ -32,6 +32,7 @@ struct commit_settings {
   endpoint clients;
   bool has_peer_port;
   bool marked_new;  ///< the operator says that this node has never belonged to an ensemble
+  bool is_lone_clone = false;
   std::uint64_t step_work;
   std::size_t chunk_bytes;
   std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded

@@ -21,6 +21,7 @@ zab::zab_settings zab_settings_of(const node_config& c, zab::instance_id instanc
   s.self = c.id;
   s.instance = instance;
   s.ensemble = c.membership();
+  s.file = c.file_members;
   s.ping_ms = c.ping_interval_ms;
   s.init_timeout_ms = c.init_timeout_ms;
   s.sync_timeout_ms = c.sync_timeout_ms;
@@ -179,6 +180,7 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
           .clients = c.clients(),
           .has_peer_port = c.peer_address.has_value(),
           .marked_new = log.is_new && log.current_epoch == 0,
+          .is_lone_clone = c.is_lone_clone,
           .step_work = c.step_work,
           .chunk_bytes = c.chunk_bytes,
           .max_transient_bytes = 4 * c.chunk_bytes,  // so that the small trees of the simulator are released too

@@ -147,7 +147,7 @@ class node_process {
 
     service_manager manager(loop_, stats_);
     idle_ticks idle(loop_, config_, stats_, session_tick_ms);
-    reloader reload(source_);
+    reloader reload(source_, std::bind_front(&node_process::on_file_changed, this));
     add_reload_hooks(reload, tls);
     const auto shut_down = [&](const char* name) {
       was_signalled_ = true;
@@ -254,8 +254,8 @@ class node_process {
     if (config_.backup.on())
       all_.backup = spawn<backup_actor, caf::detached>(system_, config_, data.links.fresh, env_, stats_.backups);
     if (config_.peer_address)
-      all_.port_mover = spawn<port_mover, caf::detached>(system_, file_, config_, data.client_address, env_,
-                                                         stats_.members, stats_.contacts, stats_.events);
+      all_.port_mover =
+          spawn<port_mover, caf::detached>(system_, file_, config_, data.client_address, env_, stats_, stats_.events);
     const auto ended = [this](int code) {
       code_ = code;
       loop_.stop();
@@ -275,7 +275,7 @@ class node_process {
       if (trail) trail->add(std::move(entries));
     });
     peer::peer_links::connect(all.links, {all.supervisor, all.election, all.broadcast, all.commit, all.resources,
-                                          all.backup, all.mirror, all.status, resolver_});
+                                          all.backup, all.mirror, all.status, resolver_, all.port_mover});
     status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer, {all.links, all.mirror}});
     kerberos_actor::connect(all.kerberos, {all.supervisor, all.commit});
     mirror_base::connect(all.mirror, {all.supervisor, all.commit, all.broadcast, all.tracker, all.log_writer,
@@ -309,8 +309,18 @@ class node_process {
     };
     reload.add("the limits on clients", send_limits,
                {"limits", "max-client-connections", "max-outstanding", "slow-request"});
-    reload.add("the list of members", [this](const node_config& fresh) { all_.status.send(listed_members_of(fresh)); },
-               {"members-from-file"});
+    const auto send_members = [this](const node_config& fresh) {
+      all_.broadcast.send(listed_members_of(fresh));
+      all_.status.send(listed_members_of(fresh));
+    };
+    reload.add("the list of members", send_members, {"members-from-file"});
+  }
+
+  /// Votes and the node's own ports wait for a reload.
+  void on_file_changed(const node_config& fresh) const {
+    auto others = fresh.membership();
+    std::erase_if(others.members, [this](const zab::member& one) { return one.id == config_.id; });
+    all_.broadcast.send(msg::listed_members{std::move(others)});
   }
 
   void start_actors() {

@@ -26,12 +26,11 @@ bool is_same_socket(const endpoint& one, const endpoint& other) {
 }  // namespace
 
 port_mover::port_mover(caf::actor_config& cfg, node_config file, node_config present,
-                       std::optional<client_address_state> stored, const environment& env, current_members& shown,
-                       const peer_contacts& contacts, event_log events)
+                       std::optional<client_address_state> stored, const environment& env, node_stats& stats,
+                       event_log events)
     : isolated_actor(cfg, nullptr, "port mover"),
       env_(env),
-      shown_(shown),
-      contacts_(contacts),
+      stats_(stats),
       events_(events),
       file_(std::move(file)),
       present_(std::move(present)),
@@ -51,6 +50,7 @@ caf::behavior port_mover::make_behavior() {
         serves_ = m->what.role != commit::role::looking;
         follow_membership();
       },
+      [this](boxed<msg::expected_address>& m) { take_expected_address(m->where); },
       [this](boxed<msg::tick>&) { follow_membership(); });
 }
 
@@ -65,16 +65,14 @@ void port_mover::follow_membership() {
 }
 
 /// The member's address may have changed since this data was copied, and the peers tell no more until the node answers there.
-void port_mover::take_expected_address() {
+void port_mover::take_expected_address(const endpoint& expected) {
   const auto listed = std::ranges::find(file_.members, file_.id, &member_config::id);
   const auto own = std::ranges::find(members_.members, file_.id, &zab::member::id);
   if (serves_ || listed == file_.members.end() || own == members_.members.end()) return;
-  for (const auto& [id, contact] : contacts_.get())
-    if (contact.expects_us_at.port == listed->address.port) own->address = listed->address;
+  if (expected.port == listed->address.port && !members_.from_file) own->address = listed->address;
 }
 
 void port_mover::move_peer_port() {
-  take_expected_address();
   const auto wanted = wanted_peer_address(file_, members_);
   if (!wanted || wanted == present_.peer_address) return;
   auto next = present_;
@@ -114,7 +112,7 @@ bool port_mover::move_listener(const char* what, const endpoint& from, const end
   }
   last = {};
   present_ = std::move(next);
-  shown_.set_own_addresses({present_.clients(), present_.peer_address});
+  stats_.members.set_own_addresses({present_.clients(), present_.peer_address});
   return true;
 }
 

@@ -8,8 +8,7 @@
 
 #include <optional>
 
-#include "actors/admin/current_members.hpp"
-#include "actors/admin/other_nodes.hpp"
+#include "actors/admin/node_stats.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/config/configuration.hpp"
 #include "actors/config/listen_addresses.hpp"
@@ -30,7 +29,7 @@ class port_mover : public isolated_actor<port_mover_inbox, port_mover_recipients
  public:
   /// `file`: the configuration as it was read. `present` has the addresses that the node opened at its start.
   port_mover(caf::actor_config&, node_config file, node_config present, std::optional<client_address_state> stored,
-             const environment&, current_members& shown, const peer_contacts&, event_log);
+             const environment&, node_stats&, event_log);
   caf::behavior make_behavior() override;
 
  private:
@@ -42,7 +41,7 @@ class port_mover : public isolated_actor<port_mover_inbox, port_mover_recipients
   using opener = io::listener (*)(const node_config&);
 
   void follow_membership();
-  void take_expected_address();
+  void take_expected_address(const endpoint&);
   void move_peer_port();
   void move_client_port();
   void warn_of_listed_client_port();
@@ -53,8 +52,7 @@ class port_mover : public isolated_actor<port_mover_inbox, port_mover_recipients
   void report(failure&, const std::string& text);
 
   const environment& env_;
-  current_members& shown_;
-  const peer_contacts& contacts_;
+  node_stats& stats_;
   event_log events_;
   const node_config file_;
   node_config present_;  ///< with the addresses at which the node listens now

@@ -9,7 +9,11 @@
 
 namespace troupe {
 
-reloader::reloader(const reload_source& source) : source_(source), thread_([this] { run(); }) {}
+reloader::reloader(const reload_source& source, hook on_change)
+    : source_(source),
+      on_change_(std::move(on_change)),
+      follows_file_(source.at_start.members_from_file),
+      thread_([this] { run(); }) {}
 
 reloader::~reloader() {
   {
@@ -34,28 +38,48 @@ void reloader::request() {
 }
 
 void reloader::run() {
+  constexpr std::chrono::milliseconds watch_interval{500};
+  const auto is_called = [this] { return requested_ || stopping_; };
   for (;;) {
-    {
-      std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return requested_ || stopping_; });
-      if (stopping_) return;
-      requested_ = false;
-    }
+    std::unique_lock lock(mutex_);
+    if (follows_file_)
+      changed_.wait_for(lock, watch_interval, is_called);
+    else
+      changed_.wait(lock, is_called);
+    if (stopping_) return;
+    const bool is_requested = std::exchange(requested_, false);
+    lock.unlock();
     try {
-      reload();
+      if (is_requested)
+        reload();
+      else
+        watch_file();
     } catch (const std::exception& e) {
       spdlog::error(fmt::format("reload failed: {}", e.what()));
     }
   }
 }
 
-void reloader::reload() const {
+void reloader::watch_file() {
+  const auto& file = source_.flags.file;
+  std::error_code error;
+  const std::pair now(std::filesystem::last_write_time(file, error), std::filesystem::file_size(file, error));
+  if (error || std::exchange(seen_file_, now) == now) return;
+  const auto fresh = source_.load();
+  if (!fresh.errors.empty())
+    spdlog::warn("the configuration file has changed, but its addresses are not used: " + fresh.errors.front());
+  else if (fresh.config.members_from_file)
+    on_change_(fresh.config);
+}
+
+void reloader::reload() {
   const auto fresh = source_.load();
   if (!fresh.errors.empty()) {
     for (const auto& error : fresh.errors) spdlog::error("reload: " + error);
     spdlog::error("reload failed: the configuration has errors, so nothing was changed");
     return;
   }
+  follows_file_ = fresh.config.members_from_file;
   std::size_t failures = 0;
   for (const auto& [what, apply] : hooks_) {
     try {

@@ -27,8 +27,8 @@ class reloader {
   /// Runs on the reloader's thread, so it must not touch the state of an actor.
   using hook = std::function<void(const node_config& fresh)>;
 
-  /// The source outlives the reloader.
-  explicit reloader(const reload_source&);
+  /// The source outlives the reloader. With members-from-file, `on_change` is called whenever the file has changed, without a SIGHUP.
+  reloader(const reload_source&, hook on_change);
   ~reloader();
   reloader(const reloader&) = delete;
   reloader& operator=(const reloader&) = delete;
@@ -47,10 +47,14 @@ class reloader {
   };
 
   void run();
-  void reload() const;
+  void reload();
+  void watch_file();
   void warn_of_other_changes(const node_config& fresh) const;
 
   const reload_source& source_;
+  hook on_change_;
+  bool follows_file_;
+  std::pair<std::filesystem::file_time_type, std::uintmax_t> seen_file_;
   std::vector<named_hook> hooks_;
   std::set<std::string> reloaded_keys_;
 

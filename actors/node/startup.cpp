@@ -14,12 +14,14 @@ namespace {
 bool is_lone_clone(const node_config& file, const zab::membership& usable, const persistence::directory_state& found) {
   const auto listed = file.membership();
   if (listed.members.size() != 1 || file.mirrors() || !usable.moved || usable.quorum({file.id})) return false;
+  if (found.suspicion.or_if_corrupt(1) != 0 || found.repair_step.or_if_corrupt(1) != 0) return false;
   if (*found.is_copy) return true;
   // Without a sign of another machine, this may be a member whose file was cut short. Its clients' writes would be lost.
-  const auto* member = found.members->value().find(file.id);
-  const auto& host = listed.members.front().address.host;
-  return zab::names_machine(listed) && member != nullptr && member->address.host != host && host != "localhost" &&
-         host != "127.0.0.1";
+  const auto before = found.earlier_file->value_or(found.members->value());
+  const auto* member = before.find(file.id);
+  const auto& own = listed.members.front().address;
+  return zab::names_host(own) && member != nullptr && member->address.host != own.host && own.host != "localhost" &&
+         own.host != "127.0.0.1";
 }
 
 }  // namespace
@@ -27,6 +29,8 @@ bool is_lone_clone(const node_config& file, const zab::membership& usable, const
 start_plan plan_start(node_config file, const persistence::directory_state& found) {
   start_plan plan{std::move(file), {}};
   auto& config = plan.config;
+  config.file_members = config.membership().members;
+  config.is_lone_clone = found.mark->is_lone_clone();
   const bool file_decides_alone = config.membership().quorum({config.id});
   // After a resync the node knows only its configuration file, unless it would then bootstrap an empty ensemble by itself.
   if (!found.wants_resync || file_decides_alone) {
@@ -80,7 +84,7 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   o.timeout_ms = c.link_timeout_ms;
   o.ensemble_level = opened.database->level();
   // The links say their first Hello before the broadcast actor has announced the membership.
-  zab::member_history history(c.membership(), opened.log->state().members);
+  zab::member_history history(c.membership(), opened.log->state().members, c.file_members);
   history.committed(opened.database->zxid());
   o.instance = opened.instance;
   const auto found = persistence::read_directory(c.data_dir, on);

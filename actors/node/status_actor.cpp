@@ -57,13 +57,13 @@ void update_start_record(status::deployment& deployed, const start_flags& flags,
 }
 
 zab::membership followed_list(const msg::listed_members& file) {
-  return file.is_followed ? file.members : zab::membership{};
+  return file.members.from_file ? file.members : zab::membership{};
 }
 
 }  // namespace
 
 msg::listed_members listed_members_of(const node_config& file) {
-  return {members::with_listed_ports(file.membership(), file.listed_ports()), file.members_from_file};
+  return {members::with_listed_ports(file.membership(), file.listed_ports())};
 }
 
 status::deployment detect_deployment(const node_config& config, const start_flags& flags) {
@@ -148,6 +148,9 @@ void status_actor::compare_file(status::local_state& local) {
       is_recorded && local.members.former.empty() && status::differs_from(listed_, local.members);
   if (local.own.has_leader()) edits_.on_membership(local.members);
   local.own.listed_members = edits_.file().listed.members;
+  // The file of a clone has a say on the addresses, even if it has none on the votes.
+  if (!listed_.from_file && local.members.moved && local.members.version != 0)
+    local.own.listed_members = members::with_listed_ports(local.members, listed_.members).members;
   local.own.members_edited = edits_.file().edited;
   if (auto fingerprint = edits_.take_fingerprint())
     to_.log_writer.send(msg::listed_fingerprint{std::move(*fingerprint)});
@@ -155,8 +158,7 @@ void status_actor::compare_file(status::local_state& local) {
 
 void status_actor::pass_on_files(const status::ensemble_view& view) const {
   auto files = status::followed_files(view);
-  if (std::ranges::any_of(files, &members::members_file::edited))
-    to_.commit.send(msg::members_files{view.members.version, std::move(files)});
+  if (!files.empty()) to_.commit.send(msg::members_files{view.members.version, std::move(files)});
 }
 
 void status_actor::add_links(status::local_state& local, const std::bitset<256>& connected) {

@@ -3,7 +3,7 @@
 ///
 /// It exits with the node.
 /// It publishes the view and the findings in node_stats::status for display, sends them to its listeners, and logs the findings that last.
-/// On the leader, it passes edited configuration files on to the commit actor.
+/// On the leader, it passes the members of the configuration files on to the commit actor.
 
 #include <filesystem>
 #include <map>

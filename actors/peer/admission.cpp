@@ -5,7 +5,8 @@ namespace troupe::peer {
 namespace {
 
 bool supersedes(const faction& later, std::uint64_t earlier_id) {
-  return later.has_served && !later.mark.empty() && !later.mark.drill && later.history.descends_from(earlier_id);
+  return later.has_served && !later.mark.empty() && !later.mark.drill && !later.mark.is_lone_clone() &&
+         later.history.descends_from(earlier_id);
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ struct links_recipients {
   mirror_inbox mirror{};
   status_inbox status{};
   io::inbox<io::resolve> resolver{};  ///< null: this actor spawns one when a name needs it. It ends with this actor
+  port_mover_inbox port_mover{};
 };
 
 class peer_links final : public actors::isolated_actor<links_inbox, links_recipients>,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/peer/secret.hpp"
+#include "cluster/members/addresses.hpp"
 
 namespace troupe::peer {
 
@@ -42,6 +43,16 @@ const std::string* proven_secret(const options& own, const proving& how, const s
 bool is_retired_stranger(const options& own, const hello_result& peer) {
   return own.instances.is_retired(peer.instance) && find_member(own.members, peer.from) == nullptr &&
          peer.members_version <= own.members_version;
+}
+
+/// For a member. One file must not bring back a retired directory, so that needs the address which the ensemble has recorded.
+endpoint expected_address(const options& own, const hello_result& peer) {
+  const auto recorded = zab::with_recorded_addresses(own.membership);
+  const auto* entry = recorded.find(peer.from);
+  if (own.instances.is_retired(peer.instance) && !recorded.moved && entry && zab::names_host(entry->address))
+    return entry->address;
+  const auto* dialed = find_member(own.members, peer.from);
+  return {dialed->host, dialed->port};
 }
 
 const std::string* secret_of_acceptor(const options& own, const handshake& state) {
@@ -152,9 +163,10 @@ bool peer_rules::is_misplaced(const hello_result& peer) const {
   const auto found = answers_.find(peer.from);
   if (found == answers_.end() || found->second.instance != peer.instance) return true;
   const auto& address = found->second.address;
-  if (std::ranges::count(options_.members, address) != 0) return false;
   // The file may be ahead of the log. But a stale file has the very address at which a replaced machine boots.
-  return options_.instances.is_retired(peer.instance) || std::ranges::count(options_.configured, address) == 0;
+  if (options_.instances.is_retired(peer.instance))
+    return expected_address(options_, peer) != endpoint{address.host, address.port};
+  return std::ranges::count(options_.members, address) == 0 && std::ranges::count(options_.configured, address) == 0;
 }
 
 /// Only a dial proves where a peer is, because names, NAT and wildcard addresses make any claim ambiguous. A refusal counts as an
@@ -171,8 +183,7 @@ std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms)
         "node {} is not a member, and runs on a data directory that was replaced; stop it, or empty that directory",
         said.from);
   if (!is_misplaced(said)) return {};
-  const auto* member = find_member(options_.members, said.from);
-  said.expected_at = {member->host, member->port};
+  said.expected_at = expected_address(options_, said);
   // A replaced machine may call for ever. If it is back at the address, the next regular dial finds it.
   if (state.dialed == 0 && !options_.instances.is_retired(said.instance)) dialer_.call_back(said.from, now_ms);
   return fmt::format("node {} has another data directory than the member, so it is accepted only if it answers at {}",
@@ -234,6 +245,9 @@ std::string peer_rules::certificate_objection(const handshake& state, std::int64
   if (!state.is_certificate_for || !options_.verifies_names) return {};
   const auto from = state.said.from;
   const auto* listed = find_member(options_.members, from);
+  // A lone clone adds the nodes of its file only once one of them is in sync.
+  if (listed == nullptr && options_.provisional && options_.membership.from_file)
+    listed = find_member(options_.configured, from);
   if (listed == nullptr) {  // No list says which name its certificate must have.
     if (!options_.secret.empty() && options_.secret_required) return {};
     return fmt::format(
@@ -241,8 +255,10 @@ std::string peer_rules::certificate_objection(const handshake& state, std::int64
         from);
   }
   if (state.is_certificate_for(listed->host)) return {};
-  // The member may have moved while this node was down, and only the file knows its new host.
-  const auto* fallback = dialer_.fallback_address(from, now_ms);
+  // The member may have moved while this node was down, and only the file knows its new host. A followed file may have
+  // changed ahead of a move.
+  const auto* fallback =
+      options_.membership.from_file ? find_member(options_.configured, from) : dialer_.fallback_address(from, now_ms);
   if (fallback != nullptr && state.is_certificate_for(fallback->host)) return {};
   return fmt::format("node {} is {} in members, and its certificate is for {} (peer-tls-certificate)", from,
                      listed->host, state.certificate_names);

@@ -137,8 +137,9 @@ bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body
     drop(l, step.error);
     // A peer that doubts our address calls back, and that call can overtake its refusal.
     const auto dialed = l.greeting.dialed;
-    if (dialed != 0 && peers_[dialed].up == nullptr)
-      stats_.contacts.set_problem(dialed, step.error, said.expects_us_at);
+    if (dialed == 0 || peers_[dialed].up != nullptr) return false;
+    stats_.contacts.set_problem(dialed, step.error, said.expects_us_at);
+    if (said.expects_us_at.port != 0) to_.port_mover.send(msg::expected_address{said.expects_us_at});
     return false;
   }
   touch(l);

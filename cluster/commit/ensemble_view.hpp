@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
+#include "cluster/members/addresses.hpp"
 #include "cluster/members/member_lines.hpp"
-#include "cluster/members/membership.hpp"
 
 namespace troupe::commit {
 
@@ -30,7 +30,7 @@ struct ensemble_view {
   /// The members as clients see them.
   zab::membership shown() const {
     auto all = troupe::members::with_listed_ports(members, listed);
-    if (all.version != 0 && !all.moved) return all;
+    if (all.version != 0 && !all.moved) return zab::with_recorded_addresses(all);
     // The file may be out of date. The first change of members would then move a node back to its old client port.
     for (auto& one : all.members) {
       const auto announced = clients.find(one.id);

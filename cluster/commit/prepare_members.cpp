@@ -42,23 +42,6 @@ zab::ensemble_identity with_instances(const ensemble_view& ensemble, const zab::
   return identity;
 }
 
-/// The members with the addresses to which the ensemble has moved, or none if there is nothing to record. Until the first change of
-/// members, /zookeeper/config shows the configuration file anyway.
-std::vector<zab::member> moved_members(const ensemble_view& ensemble) {
-  const auto& now = ensemble.members;
-  if (!now.moved || now.version == 0 || ensemble.changing || !now.former.empty() || ensemble.synchronized.empty())
-    return {};
-  // The leader's file is incomplete, and its list would cut off a member that runs.
-  const auto is_left_out = [&](const zab::node_instance& one) {
-    return now.find(one.node) && zab::is_unlisted(*now.find(one.node));
-  };
-  if (std::ranges::any_of(ensemble.synchronized, is_left_out) || !zab::names_machine(now)) return {};
-  auto next = ensemble.shown().members;
-  for (auto& one : next)
-    if (one.clients.port == 0 && ensemble.clients.contains(one.id)) one.clients = ensemble.clients.at(one.id);
-  return next;
-}
-
 /// The members with a vote for one more spare machine, or none if no vote is vacant or no observer is in sync.
 std::vector<zab::member> with_promoted_spare(const ensemble_view& ensemble) {
   const auto& now = ensemble.members;
@@ -69,10 +52,7 @@ std::vector<zab::member> with_promoted_spare(const ensemble_view& ensemble) {
   });
   if (spare == now.members.end()) return {};
   auto next = ensemble.shown();
-  for (auto& one : next.members) {
-    if (one.id == spare->id) one.observer = false;
-    if (one.clients.port == 0 && ensemble.clients.contains(one.id)) one.clients = ensemble.clients.at(one.id);
-  }
+  std::ranges::find(next.members, spare->id, &zab::member::id)->observer = false;
   if (!next.quorum(ensemble.in_step)) return {};
   return next.members;
 }
@@ -148,9 +128,6 @@ void preparation::reconfigure(const request_view& request, std::int64_t now_ms, 
   next = members::checked(now, std::move(next), ensemble.in_step);
   if (next.error != err::ok) return refuse(request, next.error, next.why, out);
 
-  for (auto& m : next.members)
-    if (auto said = ensemble.clients.find(m.id); m.clients.port == 0 && said != ensemble.clients.end())
-      m.clients = said->second;
   if (const auto why = begin_member_change(request, std::move(next.members), now_ms, out); !why.empty())
     refuse(request, err::bad_arguments, why, out);
 }
@@ -159,6 +136,9 @@ std::string preparation::follow_files(const std::vector<members::members_file>& 
                                       std::vector<prepared>& out) {
   // Until the founding record, each node goes by its own file anyway.
   if (ensemble.members.identity.id == 0 || ensemble.changing) return {};
+  // A lone clone may be a member whose file was corrected. After a change it would no longer give way to its ensemble.
+  const bool is_lone_clone = ensemble.members.is_provisional() && !ensemble.members.identity.ancestors.empty();
+  if (is_lone_clone && ensemble.in_step.size() < 2) return {};
   const auto next = members::plan_from_files(ensemble.shown(), files, ensemble.in_step).next;
   if (next.members.empty()) return {};
   if (const auto why = begin_member_change({}, next.members, now_ms, out); !why.empty()) {
@@ -178,7 +158,8 @@ std::string preparation::begin_member_change(const request_view& request, std::v
   const auto joint = zab::between(now, after.members);
   const bool binds = now.identity.id != 0 && ensemble.binds_instances && can_bind(ensemble, joint);
   auto identity = binds ? with_instances(ensemble, joint) : now.identity;
-  if (after.members != with_promoted_spare(ensemble)) identity.wanted_voters = 0;
+  if (after.members != with_promoted_spare(ensemble) && !members::has_same_members(now, after))
+    identity.wanted_voters = 0;
   ensemble.proposed_instances = identity.instances;
   const auto text = members::to_config(after);
   const auto node = pending_.look(config_path);
@@ -220,8 +201,6 @@ void preparation::found_ensemble(const zab::ensemble_identity& identity, level_t
 
 void preparation::bind_instances(level_t applied_level, std::int64_t now_ms, std::vector<prepared>& out) {
   ensemble.binds_instances = applied_level >= level_since("EnsembleIdentity.bound");
-  if (auto moved = moved_members(ensemble); !moved.empty())
-    refusal_ = begin_member_change({}, std::move(moved), now_ms, out);
   if (auto promoted = with_promoted_spare(ensemble); !promoted.empty())
     refusal_ = begin_member_change({}, std::move(promoted), now_ms, out);
   const auto& now = ensemble.members;
@@ -242,7 +221,7 @@ void preparation::bind_instances(level_t applied_level, std::int64_t now_ms, std
 /// Proposes a members record that keeps the list.
 void preparation::restate_members(const zab::ensemble_identity& identity, std::int64_t now_ms,
                                   std::vector<prepared>& out) {
-  const auto& now = ensemble.members;
+  const auto now = zab::with_recorded_addresses(ensemble.members);
   if (const auto why = members::why_unreadable(now); !why.empty()) {
     refusal_ = "cannot write the members to the transaction log: " + why + "; correct `members` and restart this node";
     return;

@@ -18,20 +18,11 @@ std::vector<member> entries_that_name_machines(const membership& file) {
   return entries;
 }
 
-void choose_address(member& one, const membership& file, bool file_decides, bool moved) {
-  if (moved) {
-    one.address = {unlisted_host, one.id};  // The port only keeps the addresses distinct.
-    one.clients = {};
-  }
-  const auto* listed = file.find(one.id);
-  if (listed == nullptr || listed->address.port == 0) return;
-  const bool lacks_host = has_wildcard_host(one) && one.address.port == listed->address.port;
-  if (file_decides || lacks_host || is_unlisted(one)) one.address = listed->address;
-}
-
 }  // namespace
 
-bool names_machine(const membership& list) { return !entries_that_name_machines(list).empty(); }
+bool names_host(const endpoint& address) {
+  return address.port != 0 && address.host != "0.0.0.0" && address.host != "::" && address.host != unlisted_host;
+}
 
 bool shares_address(const membership& file, const membership& list) {
   return std::ranges::any_of(entries_that_name_machines(file), [&](const member& one) {
@@ -44,6 +35,7 @@ bool has_moved(const membership& file, const membership& logged, const std::opti
                bool is_copy) {
   const auto named = entries_that_name_machines(file);
   if (shares_address(file, logged) || (named.empty() && logged.members.size() == 1)) return false;
+  if (entries_that_name_machines(logged).empty()) return false;
   if (earlier_file && shares_address(*earlier_file, logged)) return true;
   // The ensemble may have changed every address since the file was written.
   if (earlier_file)
@@ -58,9 +50,24 @@ bool has_moved(const membership& file, const membership& logged, const std::opti
 
 membership with_usable_addresses(membership list, const membership& file) {
   list.moved = file.moved && !shares_address(file, list);
-  // The founding record has the addresses as the first leader saw them. A node behind NAT or a proxy has addresses of its own.
-  const bool never_changed = list.version == 0 && list.former.empty();
-  for (auto& one : list.members) choose_address(one, file, never_changed, list.moved);
+  list.from_file = file.from_file;
+  list.recorded = list.members;
+  const bool file_decides = list.from_file || (list.version == 0 && list.former.empty());
+  for (auto& one : list.members) {
+    if (list.moved) {
+      one.address = {unlisted_host, one.id};  // The port only keeps the addresses distinct.
+      one.clients = {};
+    }
+    const auto* listed = file.find(one.id);
+    if (listed == nullptr || listed->address.port == 0) continue;
+    const bool lacks_host = has_wildcard_host(one) && one.address.port == listed->address.port;
+    if (file_decides || lacks_host || is_unlisted(one)) one.address = listed->address;
+  }
+  return list;
+}
+
+membership with_recorded_addresses(membership list) {
+  if (list.version != 0 && !list.recorded.empty()) list.members = list.recorded;
   return list;
 }
 

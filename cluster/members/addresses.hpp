@@ -1,9 +1,11 @@
 #pragma once
 /// Where a node looks for the members, given that both its transaction log and its configuration file have addresses.
 ///
-/// A file that shares an address with the log is at worst stale, and the log decides. A file that names only other machines means
-/// that the data directory has *moved*: it was cloned, or the ensemble was renumbered. The addresses in its log may then be those of
-/// another live ensemble, so the node uses only the file, until its leader has recorded the new addresses.
+/// The file decides with members-from-file, and until the first change of members. Otherwise the log decides. A member that the file
+/// lacks is looked for at its address in the log.
+///
+/// The exception keeps clones away from their original. If a new file names only other machines than the log, the directory has
+/// *moved*, and the node uses no address of the log. That changes nothing by itself: only file_agreement.hpp records addresses.
 
 #include <optional>
 
@@ -16,8 +18,8 @@ inline constexpr auto unlisted_host = "unlisted.invalid";
 
 inline bool is_unlisted(const member& one) { return one.address.host == unlisted_host; }
 
-/// False if the list has only wildcard and missing addresses.
-bool names_machine(const membership&);
+/// False for a wildcard, for a standalone node's missing address, and for `unlisted_host`.
+bool names_host(const endpoint&);
 /// Whether the file gives any member the address that it has in `list`.
 bool shares_address(const membership& file, const membership& list);
 
@@ -25,7 +27,9 @@ bool shares_address(const membership& file, const membership& list);
 bool has_moved(const membership& file, const membership& logged, const std::optional<membership>& earlier_file,
                bool is_copy);
 
-/// The list with the addresses that a node with this file uses. `file.moved` says whether its directory has moved.
+/// The list with the addresses that a node with this file uses.
 membership with_usable_addresses(membership list, const membership& file);
+/// The reverse. Until the first change of members, the addresses in the log are only those of some leader's file, and are left out.
+membership with_recorded_addresses(membership);
 
 }  // namespace troupe::zab

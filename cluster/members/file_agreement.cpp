@@ -1,7 +1,7 @@
 #include "cluster/members/file_agreement.hpp"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "cluster/members/member_change.hpp"
@@ -11,77 +11,82 @@ namespace troupe::members {
 
 namespace {
 
-/// The files that list the same voters as one edited file.
-class agreement {
- public:
-  agreement(const zab::membership& now, const zab::membership& edit, std::vector<members_file> files)
-      : now_(now), edit_(edit), files_(std::move(files)) {
-    std::erase_if(files_, [&](const auto& file) { return !has_same_voters(file.listed, edit); });
-  }
+using file_list = std::vector<members_file>;
 
-  bool is_quorum_of(const zab::membership& voters) const {
-    return voters.quorum(nodes_where([](const auto&) { return true; }));
-  }
+template <class Condition>
+std::vector<node_id> nodes_where(const file_list& files, const Condition& holds) {
+  std::vector<node_id> ids;
+  for (const auto& file : files)
+    if (holds(file.listed)) ids.push_back(file.node);
+  return ids;
+}
 
-  zab::membership wanted() const {
-    std::set<node_id> ids;
-    for (const auto& one : now_.members) ids.insert(one.id);
-    for (const auto& file : files_)
-      for (const auto& one : file.listed.members) ids.insert(one.id);
-    zab::membership result;
-    for (const auto id : ids)
-      if (belongs(id)) result.members.push_back(entry_of(id));
-    return result;
-  }
+std::vector<node_id> nodes_of(const file_list& files) {
+  return nodes_where(files, [](const auto&) { return true; });
+}
 
- private:
-  template <class Condition>
-  std::vector<node_id> nodes_where(const Condition& holds) const {
-    std::vector<node_id> ids;
-    for (const auto& file : files_)
-      if (holds(file.listed)) ids.push_back(file.node);
-    return ids;
-  }
+std::vector<node_id> other_voters(const zab::membership& list, const std::vector<node_id>& nodes) {
+  std::vector<node_id> ids;
+  for (const auto& one : list.members)
+    if (list.votes(one.id) && std::ranges::count(nodes, one.id) == 0) ids.push_back(one.id);
+  return ids;
+}
 
-  bool belongs(node_id id) const {
-    const bool is_member = now_.find(id) != nullptr;
-    const auto differs = [&](const zab::membership& listed) { return (listed.find(id) != nullptr) != is_member; };
-    return now_.quorum(nodes_where(differs)) ? !is_member : is_member;
-  }
+/// A quorum of the present voters, or half of them together with all new voters.
+bool are_enough(const std::vector<node_id>& nodes, const zab::membership& now, const zab::membership& edit) {
+  return now.quorum(nodes) || (other_voters(edit, nodes).empty() && !now.quorum(other_voters(now, nodes)));
+}
 
-  /// An entry with the address that a quorum lists. Among equals, the present entry stays.
-  zab::member located(node_id id) const {
-    std::vector<zab::member> entries;
-    if (const auto* present = now_.find(id)) entries.push_back(*present);
-    for (const auto& file : files_)
-      if (const auto* listed = file.listed.find(id)) entries.push_back(*listed);
-    const auto rank = [&](const zab::member& entry) {
-      const auto agrees = [&](const zab::membership& listed) {
-        return listed.find(id) && could_be_same_address(listed.find(id)->address, entry.address);
-      };
-      return std::pair(names_host(entry.address), now_.quorum(nodes_where(agrees)));
-    };
-    return *std::ranges::max_element(entries, {}, rank);
-  }
-
-  zab::member entry_of(node_id id) const {
-    auto entry = located(id);
-    const auto* listed = edit_.find(id);
+/// `agreeing`: the files that list the same voters as `edit`.
+zab::membership agreed_members(const zab::membership& now, const zab::membership& edit, const file_list& agreeing) {
+  std::map<node_id, zab::member> entries;
+  for (const auto& one : now.members) entries.emplace(one.id, one);
+  for (const auto& file : agreeing)
+    for (const auto& one : file.listed.members) entries.emplace(one.id, one);
+  zab::membership result;
+  for (auto& named : entries) {
+    auto& entry = named.second;
+    const bool is_member = now.find(entry.id) != nullptr;
+    const auto differs = [&](const zab::membership& listed) { return (listed.find(entry.id) != nullptr) != is_member; };
+    const bool changes = are_enough(nodes_where(agreeing, differs), now, edit);
+    if (is_member == changes) continue;
+    const auto* listed = edit.find(entry.id);
     entry.observer = listed == nullptr || listed->observer;
     entry.weight = listed ? listed->weight : 1;
     entry.group = listed ? listed->group : 0;
-    // A node moves its client port when its entry changes, so its own file decides, unless that is merely outdated.
-    const auto own_file = std::ranges::find(files_, id, &members_file::node);
-    const auto* own = own_file == files_.end() ? nullptr : own_file->listed.find(id);
-    const bool stays = now_.version != 0 && now_.find(id) && now_.find(id)->address == entry.address;
-    if (own && (!stays || (own_file->edited && own->clients.port != 0))) entry.clients = own->clients;
-    return entry;
+    result.members.push_back(entry);
   }
+  return result;
+}
 
-  const zab::membership& now_;
-  const zab::membership& edit_;
-  std::vector<members_file> files_;
-};
+std::vector<node_id> nodes_that_list(const zab::member& entry, const file_list& files) {
+  return nodes_where(files, [&](const zab::membership& listed) {
+    return zab::names_host(entry.address) && listed.find(entry.id) && listed.find(entry.id)->address == entry.address;
+  });
+}
+
+/// A recorded address stays while any file has it. A node's own line counts least, because it may be private or a wildcard.
+void record_addresses(zab::member& entry, const zab::membership& now, const file_list& files) {
+  const auto rank = [&](const zab::member& one) {
+    const auto nodes = nodes_that_list(one, files);
+    return 2 * std::ssize(nodes) - std::ranges::count(nodes, one.id);
+  };
+  auto best = entry;
+  for (const auto& file : files)
+    if (const auto* one = file.listed.find(entry.id); one && rank(*one) > rank(best)) best = *one;
+  const bool is_new = now.version == 0 || now.moved || now.find(entry.id) == nullptr;
+  const bool is_agreed = now.quorum(nodes_that_list(best, files)) || other_voters(now, nodes_of(files)).empty();
+  const bool changes = is_new || (best.address != entry.address && rank(entry) == 0 && is_agreed);
+  if (changes) {
+    entry.address = best.address;
+    entry.clients = best.clients;
+    entry.election_port = best.election_port;
+  }
+  // A node moves its client port when its entry changes, so its own file decides, unless that is merely outdated.
+  const auto own = std::ranges::find(files, entry.id, &members_file::node);
+  if (own != files.end() && own->listed.find(entry.id) && (changes || own->edited))
+    entry.clients = own->listed.find(entry.id)->clients;
+}
 
 /// Gives the node the vote that it has now. A new node observes, so that its peers know its address and admit its certificate.
 void keep_vote(zab::member& entry, const zab::membership& now) {
@@ -91,15 +96,10 @@ void keep_vote(zab::member& entry, const zab::membership& now) {
   entry.group = present ? present->group : 0;
 }
 
-bool is_a_change(const zab::membership& now, const zab::membership& next) {
-  const auto moves_clients = [&](const zab::member& one) { return one.clients != now.find(one.id)->clients; };
-  return !has_same_members(now, next) || (now.version != 0 && std::ranges::any_of(next.members, moves_clients));
-}
-
-file_plan step_towards(const agreement& agreed, const zab::membership& now, const std::vector<node_id>& in_sync) {
-  const auto wanted = agreed.wanted();
+file_plan step_towards(const zab::membership& wanted, const std::vector<node_id>& agreeing, const zab::membership& now,
+                       const std::vector<node_id>& in_sync) {
   // Without a quorum of the new voters, their files could undo the change, or a few nodes would be left to vote alone.
-  const bool changes_votes = agreed.is_quorum_of(wanted);
+  const bool changes_votes = wanted.quorum(agreeing);
   file_plan plan;
   const auto is_in_sync = [&](node_id id) { return std::ranges::count(in_sync, id) != 0; };
   const auto is_late = [&](node_id id) { return wanted.votes(id) && !now.votes(id) && !is_in_sync(id); };
@@ -116,10 +116,20 @@ file_plan step_towards(const agreement& agreed, const zab::membership& now, cons
   for (const auto& present : now.members)
     if (must_wait(present.id) && !wanted.find(present.id)) next.members.push_back(present);
   std::ranges::sort(next.members, {}, &zab::member::id);
-  if (!is_a_change(now, next)) return plan;
-  plan.refusal = checked(now, changed(now, {{}, {}, to_lines(next.members)}), in_sync).why;
-  if (plan.refusal.empty()) plan.next = std::move(next);
+  plan.next = std::move(next);
   return plan;
+}
+
+file_plan plan_roles(const zab::membership& now, const file_list& files, const std::vector<node_id>& in_sync) {
+  for (const auto& edit : files) {
+    // A node that was removed must not bring itself back with the help of outdated files.
+    if (!edit.edited || !now.find(edit.node)) continue;
+    auto agreeing = files;
+    std::erase_if(agreeing, [&](const auto& file) { return !has_same_voters(file.listed, edit.listed); });
+    if (are_enough(nodes_of(agreeing), now, edit.listed))
+      return step_towards(agreed_members(now, edit.listed, agreeing), nodes_of(agreeing), now, in_sync);
+  }
+  return {{now.members}};
 }
 
 }  // namespace
@@ -127,17 +137,23 @@ file_plan step_towards(const agreement& agreed, const zab::membership& now, cons
 file_plan plan_from_files(const zab::membership& now, const std::vector<members_file>& files,
                           const std::vector<node_id>& in_sync) {
   if (!now.former.empty()) return {};
+  const auto is_in_sync = [&](node_id id) { return std::ranges::count(in_sync, id) != 0; };
   auto counted = files;
-  std::erase_if(counted, [&](const members_file& file) {
-    return file.listed.members.empty() || std::ranges::count(in_sync, file.node) == 0;
-  });
-  for (const auto& file : counted) {
-    // A node that was removed must not bring itself back with the help of outdated files.
-    if (!file.edited || !now.find(file.node)) continue;
-    const agreement agreed(now, file.listed, counted);
-    if (agreed.is_quorum_of(now)) return step_towards(agreed, now, in_sync);
-  }
-  return {};
+  std::erase_if(counted, [&](const auto& file) { return file.listed.members.empty() || !is_in_sync(file.node); });
+  auto plan = plan_roles(now, counted, in_sync);
+  auto next = std::exchange(plan.next, {});
+  std::erase_if(counted, [&](const auto& file) { return !now.find(file.node) && !next.find(file.node); });
+  for (auto& entry : next.members) record_addresses(entry, now, counted);
+  // The files are incomplete, and would cut off a member that runs.
+  const auto is_left_out = [&](const zab::member& one) { return zab::is_unlisted(one) && is_in_sync(one.id); };
+  const bool records_addresses = (now.version != 0 || now.moved) && now.quorum(nodes_of(counted)) &&
+                                 to_config(next) != to_config({now.moved ? now.recorded : now.members}) &&
+                                 std::ranges::none_of(next.members, is_left_out);
+  if (has_same_members(now, next) && !records_addresses) return plan;
+  const auto why = checked(now, changed(now, {{}, {}, to_lines(next.members)}), in_sync).why;
+  if (!has_same_members(now, next)) plan.refusal = why;
+  if (why.empty()) plan.next = std::move(next);
+  return plan;
 }
 
 }  // namespace troupe::members

@@ -1,8 +1,9 @@
 #pragma once
-/// The membership that a quorum's configuration files agree on, and the next change towards it.
+/// The membership that the configuration files agree on, and the next change towards it. tests/model/files.pml checks the rule.
 ///
-/// The files must agree on the voters as a whole, and at least one of them must be edited. Each observer and each address is agreed
-/// on separately, because ZooKeeper works with files that differ in those.
+/// The files must agree on the voters as a whole, and at least one of them must be edited. Each observer is agreed on separately.
+/// They need not agree on addresses. The log records where the other files say that a node is, for clients and for nodes whose
+/// file lacks it.
 
 #include <string>
 #include <vector>

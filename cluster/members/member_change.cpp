@@ -90,9 +90,6 @@ change changed(const zab::membership& now, const change_request& wanted) {
     auto all = parse_lines(wanted.members);
     if (!all.error.empty()) return bad(all.error);
     out.members = std::move(all.members);
-    // A node moves its client port when its entry changes, so a line without a client address must not change the entry.
-    for (auto& one : out.members)
-      if (const auto* known = now.find(one.id); known && one.clients.port == 0) one.clients = known->clients;
   } else {
     if (wanted.joining.empty() && wanted.leaving.empty()) return bad("the request names no joining or leaving node");
     out.members = staying(now);

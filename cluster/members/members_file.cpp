@@ -24,13 +24,9 @@ bool includes_voters(const zab::membership& all, const zab::membership& some) {
 
 }  // namespace
 
-bool names_host(const endpoint& address) {
-  return address.port != 0 && address.host != "0.0.0.0" && address.host != "::";
-}
-
 bool could_be_same_address(const endpoint& a, const endpoint& b) {
   if (a.port == 0 || b.port == 0) return true;
-  return a.port == b.port && (a.host == b.host || !names_host(a) || !names_host(b));
+  return a.port == b.port && (a.host == b.host || !zab::names_host(a) || !zab::names_host(b));
 }
 
 bool has_same_voters(const zab::membership& a, const zab::membership& b) {
@@ -38,10 +34,7 @@ bool has_same_voters(const zab::membership& a, const zab::membership& b) {
 }
 
 bool has_same_members(const zab::membership& a, const zab::membership& b) {
-  const auto is_in_both = [&](const zab::member& one) {
-    const auto* other = b.find(one.id);
-    return other && could_be_same_address(one.address, other->address);
-  };
+  const auto is_in_both = [&](const zab::member& one) { return b.find(one.id) != nullptr; };
   return a.members.size() == b.members.size() && has_same_voters(a, b) && std::ranges::all_of(a.members, is_in_both);
 }
 
@@ -60,7 +53,7 @@ void edit_detector::on_membership(const zab::membership& now) {
   if (!file_.edited || !now.former.empty() || !has_same_members(file_.listed, now)) return;
   // The membership has client addresses only from its first change on.
   const auto* own = file_.listed.find(file_.node);
-  file_.edited = now.version != 0 && own && own->clients.port != 0 && own->clients != now.find(file_.node)->clients;
+  file_.edited = now.version != 0 && !now.moved && own && own->clients != now.find(file_.node)->clients;
 }
 
 std::optional<std::string> edit_detector::take_fingerprint() {

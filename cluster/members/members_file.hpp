@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/members/membership.hpp"
+#include "cluster/members/addresses.hpp"
 
 namespace troupe::members {
 
@@ -15,12 +15,10 @@ struct members_file {
   bool edited = false;       ///< The list has changed, and the membership has not been equal to it since.
 };
 
-/// False for the wildcard with which a container lists itself, and for a standalone node's missing address.
-bool names_host(const endpoint&);
 bool could_be_same_address(const endpoint&, const endpoint&);
 /// Compares ids, weights and groups of all members that are not observers.
 bool has_same_voters(const zab::membership&, const zab::membership&);
-/// Also compares the observers and the peer addresses.
+/// Also compares the observers. Addresses may differ from file to file.
 bool has_same_members(const zab::membership&, const zab::membership&);
 
 /// A file can also differ from the membership because `troupe member` has changed the latter, or because an earlier release has

@@ -59,8 +59,11 @@ struct membership {
   std::uint64_t binding_id = 0;
   /// Those of the last members record that is known to be committed. Peer connections are checked against them.
   instance_table committed_instances{};
-  /// The addresses are those of a configuration file that names other machines than the log (addresses.hpp).
-  bool moved = false;
+
+  // ---- how this node's configuration file has changed the addresses (addresses.hpp)
+  bool from_file = false;          ///< The key members-from-file.
+  bool moved = false;              ///< The file names only other machines than the log.
+  std::vector<member> recorded{};  ///< `members` as the log has them. Empty: the file was not applied.
 
   /// A single node that bootstrapped itself may be a wiped member of an older ensemble, which must be able to reach it.
   bool is_provisional() const { return identity.automatic && version == 0 && members.size() == 1; }

@@ -12,6 +12,7 @@ namespace troupe::zab {
 
 /// Zxids are signed, and the new ensemble needs room for its own elections.
 inline constexpr epoch_t highest_first_epoch = 0x7ff00000;
+inline constexpr auto lone_clone_prefix = "clone:";
 
 struct restore_id {
   restore_id() = default;
@@ -30,6 +31,8 @@ struct restore_id {
 
   std::string text() const;
   bool empty() const { return *this == restore_id(); }  ///< no restore or recovery has begun the history
+  /// A single clone of a member fences nobody, and is not the successor of its original in a backup repository.
+  bool is_lone_clone() const { return name.starts_with(lone_clone_prefix); }
   bool has_malformed_epoch() const;
   bool operator==(const restore_id&) const = default;
 };

@@ -72,6 +72,14 @@ finding misplaced_node(const ensemble_view& view, const node_report& report) {
       "node-misplaced", severity::warning, report.id,
       name + " runs on another data directory than the member last had, and does not answer at the member's address, " +
           expected};
+  const remedy stop{"If this machine was replaced, or is a clone, stop it.", node_commands(view, report.id).stop()};
+  if (!report.listed_members.empty()) {
+    found.remedies.push_back({"If this machine is to be " + name +
+                              ", write its address into the files of the other nodes, and reload them. If they have "
+                              "it, check DNS and the firewall, or start this node without data."});
+    found.remedies.push_back(stop);
+    return found;
+  }
   const bool is_elsewhere =
       report.listed_at.port != 0 && !is_wildcard(report.listed_at) && report.listed_at != report.expected_at;
   if (!is_elsewhere)
@@ -87,8 +95,7 @@ finding misplaced_node(const ensemble_view& view, const node_report& report) {
     found.remedies.push_back(
         {"If only its configuration file is out of date, write " + expected + " into it, and restart the node.",
          node_commands(view, report.id).restart()});
-  found.remedies.push_back(
-      {"If this machine was replaced, or is a clone, stop it.", node_commands(view, report.id).stop()});
+  found.remedies.push_back(stop);
   return found;
 }
 

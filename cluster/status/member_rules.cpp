@@ -35,8 +35,29 @@ std::string members_setting(const zab::membership& members, bool is_zoo_cfg) {
   return "members = [" + joined(entries, ", ") + "]";
 }
 
-remedy write_members(const ensemble_view& view, node_id id, const zab::membership& list) {
+/// The node as the file of another node lists it. Null if none does.
+const zab::member* entry_of_peer(const ensemble_view& view, node_id id) {
+  for (const auto& node : view.nodes) {
+    if (node.id == id || !node.report) continue;
+    const auto& listed = node.report->listed_members;
+    if (const auto found = std::ranges::find(listed, id, &zab::member::id); found != listed.end()) return &*found;
+  }
+  return nullptr;
+}
+
+remedy write_members(const ensemble_view& view, node_id id, zab::membership list) {
   const node_commands node(view, id);
+  // Another node's spelling of an address may not work on this machine.
+  const auto* report = view.report_of(id);
+  const zab::membership own{report ? report->listed_members : std::vector<zab::member>{}};
+  for (auto& one : list.members) {
+    const auto* entry = own.find(one.id);
+    if (entry == nullptr && !own.members.empty()) entry = entry_of_peer(view, one.id);
+    if (entry == nullptr || entry->address.port == 0) continue;
+    one.address = entry->address;
+    one.clients = entry->clients;
+    one.election_port = entry->election_port;
+  }
   if (node.deployed().started_by == deployment::kind::kubernetes)
     return {"Set the chart's value `replicaCount`, or the ConfigMap of a manifest, so that the pods get `" +
             members_setting(list, node.deployed().is_zoo_cfg) + "`."};
@@ -68,18 +89,14 @@ members::file_plan plan_of(const ensemble_view& view, const std::vector<members_
   std::vector<node_id> in_sync;
   for (const auto& node : view.nodes)
     if (view.sync_of(node.id) == sync_state::in_sync) in_sync.push_back(node.id);
-  return members::plan_from_files(view.members, files, in_sync);
+  auto plan = members::plan_from_files(view.members, files, in_sync);
+  if (members::has_same_members(plan.next, view.members)) plan.next = {};  // The view lacks the recorded addresses.
+  return plan;
 }
 
 /// A file must list its own node, so a node that leaves agrees to that by listing itself as an observer.
 remedy repeat_edit(const ensemble_view& view, node_id id, zab::membership list) {
-  for (auto& one : list.members)
-    if (const auto* present = view.members.find(one.id); present && !members::names_host(one.address))
-      one.address = present->address;
-  if (list.find(id) == nullptr) {
-    const zab::membership own{view.report_of(id)->listed_members};
-    list.members.emplace_back(own.find(id) ? *own.find(id) : *view.members.find(id)).observer = true;
-  }
+  if (list.find(id) == nullptr) list.members.emplace_back(*view.members.find(id)).observer = true;
   auto result = write_members(view, id, list);
   result.text.insert(0, "Continue with " + node_text(id) + ". ");
   if (!follows_file(view, id)) result.text += " It also needs members-from-file, and a release that has this key.";
@@ -185,8 +202,8 @@ finding outdated_members(const ensemble_view& view, node_id id) {
   // A node that was moved only by its file could not start with the address of the membership.
   for (const auto& one : view.members.members) {
     const auto* report = view.report_of(one.id);
-    if (report == nullptr || !report->has_leader() || report->listed_at.port == 0) continue;
-    if (!members::names_host(report->listed_at) || report->listed_at.host == one.address.host) continue;
+    if (report == nullptr || !report->has_leader() || follows_file(view, one.id)) continue;
+    if (!zab::names_host(report->listed_at) || report->listed_at.host == one.address.host) continue;
     found.remedies.push_back(
         {"If " + node_text(one.id) + " has moved to the address in its file, record that.",
          node_commands(view, command_node(view))

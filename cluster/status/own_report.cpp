@@ -77,7 +77,8 @@ bool differs_from(const zab::membership& listed, const zab::membership& actual) 
     const auto* found = listed.find(one.id);
     if (found == nullptr) return false;
     // Addresses may differ from node to node, but after a change of members they are the ensemble's.
-    if (actual.version != 0 && !members::could_be_same_address(found->address, one.address)) return false;
+    if (actual.version != 0 && !listed.from_file && !members::could_be_same_address(found->address, one.address))
+      return false;
     return found->observer == one.observer && found->weight == one.weight && found->group == one.group;
   };
   return listed.members.size() != actual.members.size() || !std::ranges::all_of(actual.members, is_listed);

@@ -157,7 +157,7 @@ void leader::announce_epoch(effects& fx) {
   for (auto& [id, learner] : learners_) {
     if (learner.at != stage::informed) continue;
     learner.at = stage::epoch_sent;
-    self_.send(id, epoch_, leader_info{!learner.voter}, fx);
+    self_.send(id, epoch_, leader_info{!learner.voter, self_.logged_epochs()}, fx);
   }
 }
 

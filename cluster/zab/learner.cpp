@@ -1,10 +1,12 @@
 /// What concerns the learner's whole life: what comes from its leader, what goes to it, when it is given up, and the end.
 
 #include "cluster/zab/learner.hpp"
-#include "base/hex.hpp"
 
 #include <algorithm>
 #include <utility>
+
+#include "base/hex.hpp"
+#include "cluster/members/history_relation.hpp"
 
 namespace troupe::zab {
 
@@ -47,10 +49,12 @@ void learner::on_message(message said, std::int64_t now_ms, effects& fx) {
     for (const auto origin : body->origins) send_progress(origin, fx);
     return send_pong(body->serial, said.epoch, now_ms, fx);
   }
-  if (auto* body = std::get_if<leader_info>(&said.body))
+  if (auto* body = std::get_if<leader_info>(&said.body)) {
+    is_contained_ = last_common_zxid(self_.logged_epochs(), body->epochs) == self_.log.last();
     return on_leader_info(said.epoch, self_.votes() && !body->no_vote, now_ms, fx);
+  }
   if (said.epoch != epoch_ || at_ <= stage::promising) return;
-  if (at_ == stage::synchronizing && !in_order_ && self_.has_unshared_history()) {
+  if (at_ == stage::synchronizing && !in_order_ && !is_contained_ && self_.has_unshared_history()) {
     fx.fatal = "this node has the data of a standalone node, up to zxid " + to_hex(self_.log.last()) + ", but node " +
                std::to_string(leader_) +
                " leads an ensemble with another history. To join that ensemble, move the data directory away. To keep "

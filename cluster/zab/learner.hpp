@@ -91,6 +91,7 @@ class learner {
   stage at_ = stage::waiting_for_link;
   epoch_t epoch_ = 0;             ///< the leader's, once it told us
   bool promised_before_ = false;  ///< we had accepted that epoch before, perhaps from another leader
+  bool is_contained_ = false;     ///< the epoch ids show that the leader has our whole log
   bool in_order_ = false;         ///< our log is a prefix of the leader's: acks make sense
   zxid_t acked_ = 0;
   std::int64_t promised_ms_ = 0;  ///< when we were sent LeaderInfo

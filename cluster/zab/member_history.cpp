@@ -8,12 +8,25 @@
 
 namespace troupe::zab {
 
-member_history::member_history(membership configured, const std::vector<kept_members>& found)
-    : configured_(std::move(configured)) {
+member_history::member_history(membership configured, const std::vector<kept_members>& found,
+                               const std::vector<member>& file)
+    : configured_(std::move(configured)), file_(configured_) {
+  for (const auto& one : file)
+    if (file_.find(one.id) == nullptr) file_.members.push_back(one);
   for (auto& one : found) {
     auto says = members::read_members(one.record);
     assert_that(says.has_value(), "what is kept of the members names them", {{"zxid", one.record.zxid}});
     entries_.push_back({one, std::move(*says)});
+  }
+  decide();
+}
+
+void member_history::on_file(const membership& file) {
+  file_.from_file = file.from_file;
+  for (const auto& one : file.members) {
+    if (!file.from_file || one.address.port == 0) continue;
+    std::erase_if(file_.members, [&](const member& known) { return known.id == one.id; });
+    file_.members.push_back(one);
   }
   decide();
 }
@@ -28,14 +41,13 @@ void member_history::decide() {
       if (!founds && before.votes(m.id) && !logged_.votes(m.id)) logged_.may_still_lead.push_back(m.id);
   }
   now_ = lacks_announced() ? announced_ : logged_;
-  now_ = with_usable_addresses(std::move(now_), configured_);
+  now_ = with_usable_addresses(std::move(now_), file_);
   publish_committed();
 }
 
 void member_history::publish_committed() {
   // The move is complete, so the ensemble may change all addresses again.
-  if (configured_.moved && last_committed() && shares_address(configured_, entries_.front().says.members))
-    configured_.moved = false;
+  if (file_.moved && last_committed() && shares_address(file_, entries_.front().says.members)) file_.moved = false;
   const auto committed = committed_identity();
   now_.binding_id = logged_.is_provisional() ? 0 : committed.id;
   now_.committed_instances = lacks_announced() ? announced_.identity.instances : committed.instances;
@@ -65,9 +77,7 @@ ensemble_identity member_history::committed_identity() const {
   return last_committed() ? entries_.front().says.members.identity : ensemble_identity{};
 }
 
-void member_history::join_move(const membership& original) {
-  configured_.moved = !shares_address(configured_, original);
-}
+void member_history::join_move(const membership& original) { file_.moved = !shares_address(file_, original); }
 
 void member_history::announced(zxid_t zxid, membership list) {
   announced_zxid_ = zxid;

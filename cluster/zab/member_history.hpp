@@ -23,8 +23,11 @@ namespace troupe::zab {
 
 class member_history {
  public:
-  /// `configured`: who belongs as long as no record says it.
-  member_history(membership configured, const std::vector<kept_members>& found);
+  /// `configured`: who belongs as long as no record says it. `file` adds the addresses of later members.
+  member_history(membership configured, const std::vector<kept_members>& found, const std::vector<member>& file = {});
+
+  /// Takes only addresses, and forgets none, because the file may be half-written.
+  void on_file(const membership&);
 
   const membership& now() const { return now_; }
   /// What this node's own log says, whatever was announced.
@@ -37,7 +40,7 @@ class member_history {
   /// For an instance that is not bound: whether it is a copy or an earlier directory, and so has once had all data of its node.
   bool is_like_copy(instance_id) const;
   /// The data was cloned or moved, and the record with the new addresses is not committed yet.
-  bool is_moving() const { return configured_.moved; }
+  bool is_moving() const { return file_.moved; }
   /// An empty node has no log that could show a move, so it takes a peer's word for it. Call this before `announced`.
   void join_move(const membership& original);
 
@@ -76,6 +79,7 @@ class member_history {
   void drop_superseded_announcement();
 
   membership configured_;
+  membership file_;             ///< for with_usable_addresses
   std::vector<entry> entries_;  ///< the last committed one, and those behind it
   membership logged_;
   zxid_t announced_zxid_ = 0;

@@ -25,6 +25,7 @@ struct follower_info {
 };
 struct leader_info {
   bool no_vote = false;  ///< the learner is part of no quorum, whatever it has heard of the members
+  epoch_chain epochs{};  ///< peer_state::logged_epochs
 };
 /// Where an interrupted checkpoint transfer can go on.
 struct resume_point {

@@ -49,7 +49,7 @@ struct peer_state {
         origin_is_standalone(found.base < found.origin && found.origin <= found.last),
         copied(found.copied),
         reached(found.reached),
-        members(settings.ensemble, found.members),
+        members(settings.ensemble, found.members, settings.file),
         epochs(found.epochs),
         memories{found.memories} {
     members.committed(log.committed());
@@ -135,7 +135,15 @@ struct peer_state {
   /// The last record of our own log that we know to be committed. We may have heard of commits that we have not got yet.
   zxid_t committed_here() const { return std::min(std::max(log.committed(), origin), log.last()); }
 
-  /// No other node can have our history, whatever zxids it shows.
+  /// `epochs`, with the uncommitted rest of the last of them.
+  epoch_chain logged_epochs() const {
+    auto chain = epochs;
+    if (chain.last() < log.last() && epoch_of(chain.last()) == epoch_of(log.last()))
+      chain.append(log.last(), chain.last_id());
+    return chain;
+  }
+
+  /// Only a copy of our files can have our history, whatever zxids another node shows.
   bool has_unshared_history() const { return origin_is_standalone && log.last() == origin && at_origin(); }
 
   // ---- the log, and who belongs to the ensemble as it says

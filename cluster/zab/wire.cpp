@@ -68,6 +68,7 @@ std::size_t body_words(const message& what) {
   return std::visit(
       overloaded{
           [](const follower_info&) { return struct_words<wire::FollowerInfo>(); },
+          [](const leader_info& body) { return body.epochs.empty() ? 0 : words(epochs_text(body.epochs).size() + 1); },
           [](const ack_epoch&) { return struct_words<wire::AckEpoch>(); },
           [](const snap_chunk& body) {
             return struct_words<wire::SnapChunk>() + words(body.chunk.size()) + struct_words<wire::Record>() +
@@ -179,6 +180,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                  [&](const leader_info& body) {
                    out.setLeaderInfo();
                    out.setNoVote(body.no_vote);
+                   if (!body.epochs.empty()) out.setEpochs(epochs_text(body.epochs).c_str());
                  },
                  [&](const ack_epoch& body) {
                    auto to = out.initAckEpoch();
@@ -460,7 +462,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       break;
     }
     case wire::Zab::LEADER_INFO:
-      out.body = leader_info{in.getNoVote()};
+      out.body = leader_info{in.getNoVote(), parse_epochs(in.getEpochs().cStr()).value_or(epoch_chain{})};
       break;
     case wire::Zab::ACK_EPOCH: {
       auto body = in.getAckEpoch();

@@ -212,6 +212,11 @@ void zab_peer::on_joined_history(effects& fx) {
 
 // ---- from our own disk
 
+void zab_peer::on_file(const membership& file, effects& fx) {
+  impl_->self.members.on_file(file);
+  fx.members = members();
+}
+
 void zab_peer::on_durable(std::uint64_t token, std::int64_t now_ms, effects& fx, std::int64_t sync_us) {
   impl_->self.log.on_durable(token);
   auto& install = impl_->self.install;

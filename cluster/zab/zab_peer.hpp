@@ -31,6 +31,7 @@ constexpr std::int64_t first_dials_ms(std::int64_t peer_timeout_ms) {
 struct zab_settings {
   node_id self = 1;
   membership ensemble;
+  std::vector<member> file{};  ///< the configuration file may have addresses of nodes that are not in `ensemble`
   std::int64_t ping_ms = 500;  ///< the leader pings each learner so often
   std::int64_t init_timeout_ms =
       20000;  ///< discovery and synchronisation of one learner may take so long without progress (initLimit); to put a checkpoint in place, ten times that
@@ -77,6 +78,8 @@ class zab_peer {
   void on_receiving(node_id from, std::int64_t now_ms, effects&);
   /// This node has no data, and has joined a restored ensemble. What its earlier peers announced is void.
   void on_joined_history(effects&);
+  /// The configuration file was read again.
+  void on_file(const membership&, effects&);
 
   // ---- from our own disk
   /// `sync_us`: how long the disk took for this write, without the wait for earlier writes.

@@ -184,3 +184,17 @@ TEST_CASE("a node is fenced only by a serving successor that answers at a member
   CHECK(dialer.is_fenced_by(ours, 0) == fences);
   CHECK(stored == (fences ? 2 : 0));
 }
+
+TEST_CASE("a followed file admits a successor at its new address, but no retired directory at an old one") {
+  zab::membership now{{{.id = 1, .address = {"", 1}}, {.id = 2, .address = {"in-file", 1}}}, {}, 7};
+  now.from_file = true;
+  now.recorded = now.members;
+  now.recorded[1].address.host = "in-log";
+  now.committed_instances = {{{1, 10}, {2, 20}}, {22}};
+  peer::peer_rules node(admitting_node(1, 10), 0);
+  node.on_members(now, 0);
+  peer::peer_rules successor(admitting_node(2, 24), 0);
+  peer::peer_rules retired(admitting_node(2, 22), 0);
+  CHECK(dial_succeeds(node, successor, "in-file"));
+  CHECK_FALSE(dial_succeeds(node, retired, "in-file"));
+}

@@ -82,7 +82,8 @@ class Members(unittest.TestCase):
             lines = ",".join("server.%d=127.0.0.1:%d:%d:participant;%d" %
                              (n, e.peer_port(n), e.peer_port(n), e.base_port + n - 1) for n in gone)
             text = zk.reconfig(joining=lines, leaving=None, new_members=None)[0].decode()
-            self.assertEqual(len(re.findall(r"(?m)^server\.\d+=.*:participant;", text)), 5, text)
+            self.assertEqual(len(re.findall(r"(?m)^server\.\d+=.*:participant", text)), 5, text)
+            self.assertEqual(text.count(";"), len(gone), "only the client addresses of the request are published")
             work.wait_for_progress()
             version = int(re.search(r"(?m)^version=([0-9a-f]+)$", text).group(1), 16)
             with self.assertRaises(BadVersionError):

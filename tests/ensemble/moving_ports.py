@@ -77,13 +77,13 @@ class MovingPorts(ChangingTest):
         self.expect_clients_at(2, new)
         self.wait_for_conf(2, "clientPort=%d" % new)
 
-        # A later list that names no client ports leaves it there.
+        # A later list that names no client ports leaves it there, and publishes none.
         self.reconfig(1, members=",".join("server.%d=%s:1" % (node, e.peer_address(node)) for node in (1, 2, 3)))
         e.stop(2)
         self.occupy(old)
         e.start(2)
         self.check_one_tree((1, 2, 3), "/over-the-old-connection")
-        self.assertIn(":%d\n" % new, e.tool("member", "list", "--config-file=" + e.path(2, "node.conf")))
+        self.assertNotIn("clients: ", e.tool("member", "list", "--config-file=" + e.path(2, "node.conf")))
         serving = re.compile(r"127.0.0.1:%d +\d+ (follower|leader)" % new)
         wait_for_value(lambda: e.tool("status", "--dir=" + e.directory), serving.search, "the status shows the new port", pause_s=0.3)
 
@@ -138,10 +138,11 @@ class MovingPorts(ChangingTest):
         self.wait_for_move(e.peer_port(1), peers)
         self.wait_for_move(e.address(1)[1], clients)
 
-    def test_a_client_port_edited_in_the_file_is_not_moved_back_to_what_the_node_once_announced(self):
+    def test_a_client_port_edited_in_the_file_is_not_moved_back_to_the_published_one(self):
         e = self.ensemble
         old, new = e.address(2)[1], self.new_client_port[2]
-        self.assertIn("clients: 127.0.0.1:%d" % old, e.member("address", "2", e.peer_address(2)))
+        self.assertNotIn("clients: ", e.member("add", "4", "127.0.0.1:%d" % self.new_peer_port[1], "--observer"))
+        self.assertIn("clients: 127.0.0.1:%d" % old, e.member("address", "2", e.peer_address(2), "--clients=" + e.host(2)))
         self.check_one_tree((1, 2, 3))
         self.expect_clients_at(2, new)
         for wiped in (False, True):

@@ -21,9 +21,11 @@ class Repairs(EditScenario):
 
     def test_a_dead_machine_is_replaced_by_one_with_its_id_and_a_new_address(self):
         ensemble = self.reconfigured_ensemble()
-        ensemble.kill(1)
-        shutil.rmtree(ensemble.data(1))
-        ensemble.moved[1] = self.new_network().format(1)
+        ensemble.kill(3)
+        shutil.rmtree(ensemble.data(3))
+        ensemble.moved[3] = self.new_network().format(3)
+        ensemble.reset_configuration()
+        ensemble.up(3)  # It joins before the others restart.
         self.roll_out(ensemble, [1, 2, 3])
         self.assert_survives(ensemble, 2)
 

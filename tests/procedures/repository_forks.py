@@ -87,6 +87,22 @@ class RepositoryForks(Scenario):
         self.assert_restores(["shared", "test", "promoted"])
         self.assert_restores(["shared", "real"], "--timeline=original")
 
+    def test_a_single_clone_keeps_out_of_the_repository_and_backs_up_into_its_own(self):
+        self.production.stop()
+        (self.folder / "repository/lease.json").unlink(missing_ok=True)  # As if it had expired.
+        single = self.machines(flags=self.flags, size=1)
+        DiskSnapshot(self.production, 1).copy_to(single, 1)
+        single.up()
+        single.server_log(1).wait_for("the repository has backups of another ensemble")
+        self.assertIn("must not change the backups", harness.run("backup", "prune", f"--zoo-cfg={single.path(1, 'zoo.cfg')}", *self.flags)[2])
+        single.stop()
+        (self.folder / "new").mkdir()
+        self.repository = f"--repository={self.folder}/new"
+        single.flags = [self.flags[0].replace("/repository", "/new")]
+        single.up()
+        self.archive(single, "moved")
+        self.assert_restores(["shared", "moved"])
+
 
 if __name__ == "__main__":
     harness.main()

@@ -2,7 +2,7 @@
 
 import harness
 import zoo_servers
-from scenario import SERVER, EditScenario
+from scenario import SERVER, DiskSnapshot, EditScenario
 from status_reads import wait_for_finding
 
 
@@ -41,6 +41,38 @@ class Resizing(EditScenario):
 
     def test_an_ensemble_of_one_becomes_three(self):
         self.grow_to_three(self.ensemble_with_data("standaloneEnabled=false\n", size=1))
+
+    def standalone_without_id(self, node):
+        ensemble = self.machines()
+        zoo_cfg = ensemble.path(node, "zoo.cfg")
+        zoo_cfg.write_text(zoo_cfg.read_text().partition("server.1")[0] + "clientPortAddress=%s\nclientPort=%d\n" % ensemble.address(node))
+        (ensemble.data(node) / "myid").unlink()
+        ensemble.nodes = [node]
+        ensemble.up()
+        self.create(ensemble, "/app/before")
+        ensemble.stop()
+        return ensemble
+
+    def test_a_standalone_server_without_myid_becomes_server_3(self):
+        ensemble = self.standalone_without_id(3)
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration()
+        self.restart(ensemble, 3, 2, 1)
+        self.assert_survives(ensemble, 3)
+
+    def test_the_directory_of_a_standalone_server_seeds_the_other_two(self):
+        ensemble = self.standalone_without_id(1)
+        for node in 2, 3:
+            DiskSnapshot(ensemble, 1).copy_to(ensemble, node)
+        self.restart_all(ensemble, [1, 2, 3])
+        self.assert_survives(ensemble, 1)
+
+    def test_three_become_six_and_only_the_new_three_drop_the_old(self):
+        ensemble = self.ensemble_with_data()
+        self.restart_all(ensemble, [1, 2, 3, 4, 5, 6])
+        self.roll_out(ensemble, [4, 5, 6])
+        ensemble.kill(1, 2, 3)
+        self.assert_survives(ensemble, 4)
 
     def grow_to_three(self, ensemble):
         """Two empty ZooKeeper servers would be a quorum, so the server with the data starts first."""

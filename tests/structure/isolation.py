@@ -21,7 +21,7 @@ ACTORS = {
     "actors/peer/": "link_stats",
 }
 # Code outside the core that decides. It may know the configuration and all statistics, but only writes the statistics.
-DECIDERS = ("actors/mirror/mirror_actor", "actors/node/order_desk")
+DECIDERS = ("actors/mirror/mirror_actor", "actors/node/order_desk", "actors/node/port_mover")
 # The only code that may touch the published status. Whoever decides on it is a listener of the status actor.
 SHOWS_STATUS = ("actors/admin/", "actors/http/", "actors/node/status_actor")
 SHARED = ("actors/admin/node_stats.hpp", "actors/config/", "actors/node/")
@@ -74,7 +74,7 @@ def decides_on_statistics(name, text):
     code = code_of(text)
     if not name.startswith(SHOWS_STATUS) and re.search(r"\bstatus_board\b|\bstats_?(\.|->)status\b", code):
         return True
-    return name.startswith(DECIDERS) and reads_statistics(code)
+    return name.startswith(DECIDERS) and (reads_statistics(code) or re.search(r"\b(peer_contacts|current_members)\b", code))
 
 
 def errors_in(sources, name):
@@ -129,7 +129,8 @@ def main():
               if not shared_fields_in("  " + field)]
     wrong += [f"{name}: decides on statistics; send it a message" for name, text in sources.items() if decides_on_statistics(name, text)]
     wrong += [f"{name}: no such file" for name in DECIDERS if name + ".cpp" not in sources]
-    for name, breach in (DECIDERS[0], "  if (stats_.mirror.active) return;"), ("actors/node/node", "  decide(stats_.status);"):
+    for name, breach in ((DECIDERS[0], "  if (stats_.mirror.active) return;"), ("actors/node/node", "  decide(stats_.status);"),
+                         (DECIDERS[2], "  const peer_contacts& contacts_;")):
         if not decides_on_statistics(name, breach):
             wrong.append(f"this test overlooks: {breach}")
     sample = "actors/core/broadcast_actor.cpp"

@@ -32,6 +32,14 @@ def run(*command: object) -> str:
     return subprocess.check_output(list(map(str, command)), text=True)
 
 
+def enter_private_network(test: unittest.TestCase) -> None:
+    os.environ["PATH"] += ":/usr/sbin"
+    if not shutil.which("tc"):
+        test.skipTest("iproute2 is not installed")
+    if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0 or subprocess.call("ip link set lo up mtu 1500".split()) != 0:
+        test.skipTest("no right to a network of one's own")
+
+
 class DiskSnapshot:
     """A node's dataDir at one instant. A running node is frozen while its files are copied."""
 
@@ -86,9 +94,9 @@ class Scenario(unittest.TestCase):
         """Addresses that the scenario has not used yet; {} stands for a node's id."""
         return "127.1.%d.{}" % next(self._networks)
 
-    def machines(self, lines: str = "", **options: Any) -> ZooServers:
+    def machines(self, lines: str = "", server: type[ZooServers] = SERVER, **options: Any) -> ZooServers:
         """Configured, but not started. The ensembles of a scenario differ only in their addresses, not in their ports."""
-        ensemble = SERVER(ZOO_CFG + lines, ip=self.new_network(), base_port=self._base_port, **options)
+        ensemble = server(ZOO_CFG + lines, ip=self.new_network(), base_port=self._base_port, **options)
         self.addCleanup(lambda: ensemble.close(self._has_failed()))
         return ensemble
 
@@ -153,16 +161,15 @@ class EditScenario(Scenario):
         self.wait_for_members(ensemble)
 
     def wait_for_members(self, ensemble: ZooServers) -> None:
-        """Until every node serves, and `conf` shows the server lines of the files."""
-        wanted = sorted(map(ensemble.server_line, ensemble.nodes))
-
+        """Until every node serves, and `conf` shows the server lines of its file."""
         def has_them(node: int) -> bool:
+            wanted = sorted(ensemble.server_line(member, node) for member in ensemble.nodes)
             assert ensemble.runs(node), f"node {node} has exited"
             if len(wanted) == 1:
                 return ensemble.mode(node) == "standalone"
             conf = harness.four_letter_word(ensemble.address(node), "conf") or ""
             return ensemble.mode(node) and sorted(re.findall(r"server\.\d+=\S+", conf.replace(":participant", ""))) == wanted
-        ensemble.wait_for(lambda: all(map(has_them, ensemble.nodes)), f"the members are {wanted}")
+        ensemble.wait_for(lambda: all(map(has_them, ensemble.nodes)), f"the members are {ensemble.nodes}")
 
     def assert_survives(self, ensemble: ZooServers, *failing: int) -> None:
         """The other nodes have the data, and accept a write."""
@@ -206,11 +213,7 @@ class BandwidthScenario(Scenario):
     """Each case has a network namespace of its own. Unlike behind a proxy, addresses stay and senders feel the back pressure."""
 
     def setUp(self) -> None:
-        os.environ["PATH"] += ":/usr/sbin"
-        if not shutil.which("tc"):
-            self.skipTest("iproute2 is not installed")
-        if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0 or subprocess.call("ip link set lo up mtu 1500".split()) != 0:
-            self.skipTest("no right to a network of one's own")
+        enter_private_network(self)
         run(*"tc qdisc add dev lo root handle 1: htb".split())
         super().setUp()
 

@@ -68,10 +68,14 @@ class ZooServers(harness.Servers):
     def quorum_ports(self) -> str:
         return ",".join("%s:%d" % self.address(node, QUORUM) for node in self.nodes)
 
-    def server_line(self, node: int) -> str:
+    def peer_host(self, node: int, reader: int) -> str:
+        """How the file of `reader` spells the host of `node`."""
+        return self.address(node)[0]
+
+    def server_line(self, node: int, reader: int = 0) -> str:
         ip, port = self.address(node)
         role = ":observer" if node in self.observers else ""
-        return f"server.{node}={ip}:{port + QUORUM}:{port + ELECTION}{role};{ip}:{port}"
+        return f"server.{node}={self.peer_host(node, reader)}:{port + QUORUM}:{port + ELECTION}{role};{ip}:{port}"
 
     # ---- files
 
@@ -87,8 +91,8 @@ class ZooServers(harness.Servers):
 
     def reset_configuration(self, *nodes: int) -> None:
         """Writes myid, and a zoo.cfg that lists `self.nodes`. As in a new container, nothing that a reconfig wrote is left."""
-        members = "".join(self.server_line(node) + "\n" for node in self.nodes)
         for node in nodes or self.nodes:
+            members = "".join(self.server_line(member, node) + "\n" for member in self.nodes)
             self.data(node).mkdir(parents=True, exist_ok=True)
             (self.data(node) / "myid").write_text(f"{node}\n")
             for file in self.path(node).glob("zoo.cfg.*"):

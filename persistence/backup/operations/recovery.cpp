@@ -230,14 +230,16 @@ recovery_plan recovery::plan(replacement_input around) const {
   // The mark names the tree, so that nodes with different trees never serve together.
   const auto epoch =
       std::max(data_.last_epoch.epoch, repository_.last_epoch.epoch) + persistence::epochs_between_histories;
-  restore_id id("recovered-" + to_hex(source->zxid) + "-" + to_hex_digits(source->sum & 0xffffffffU, 8));
-  id.drill = request_.drill || around.directory.data.mark.drill;
+  restore_id id((request_.clone ? zab::lone_clone_prefix : "recovered-") + to_hex(source->zxid) + "-" +
+                to_hex_digits(source->sum & 0xffffffffU, 8));
+  id.drill = around.directory.data.mark.drill;
   id.epoch = epoch;
   const auto accepted =
       first_epoch({data_.last_epoch, repository_.last_epoch, {epoch_of(repository_.once_held)}}, now_ms);
   // Naming the repository of another ensemble must not make it that of the recovered ensemble.
   const bool is_foreign = source == &data_ && sources_differ_in_timeline();
-  const auto repository = inherit_repository(env_, request_.data, !is_foreign);
+  const auto repository =
+      request_.clone ? inherited_repository{} : inherit_repository(env_, request_.data, !is_foreign);
   const auto parent = source->parent.id != 0 ? source->parent : repository_ancestor(repository.id);
   return {.source = source,
           .epoch = epoch,

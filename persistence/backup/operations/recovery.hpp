@@ -42,7 +42,7 @@ struct recovery_request {
   bool in_place = false;
   recovery_choice choice = recovery_choice::undecided;
   std::filesystem::path configured_data{};  ///< `data` of known_repository.hpp
-  bool drill = false;                       ///< the new ensemble never writes backups
+  bool clone = false;                       ///< the original ensemble may still serve
   bool ignore_lease = false;
 };
 

@@ -120,7 +120,7 @@ void choose_members(replacement_plan& plan, const replacement_input& now, const 
     const auto* known = before.find(id);
     if (known == nullptr && !(all_vote && takes_part(id))) continue;
     auto one = known != nullptr ? *known : zab::member{.id = id};
-    if (known == nullptr || !members::names_host(one.address)) one.address = address;
+    if (known == nullptr || !zab::names_host(one.address)) one.address = address;
     if (changes_votes)
       one = {.id = id, .observer = !takes_part(id) || (one.observer && !all_vote), .address = one.address};
     plan.members.members.push_back(one);

@@ -85,7 +85,7 @@ class admission_check {
   void check_restored_writer() {
     // An ensemble that has backups elsewhere was not restored just now: it has been given the wrong repository.
     const bool uses_another = !request_.by_hand && !request_.recorded.base_name.empty() && !earlier_.are_remembered();
-    const bool proven = !uses_another && is_successor();
+    const bool proven = !uses_another && !writer().mark.is_lone_clone() && is_successor();
     if (!proven && !request_.take_over) refuse_unproven();
     // A later restore begins in a higher epoch, so it has superseded this one.
     if (!is_above_archive(request_.committed) && !request_.take_over)

@@ -136,7 +136,9 @@ TEST_CASE_FIXTURE(changing, "a change takes two transactions, and is answered wi
 TEST_CASE_FIXTURE(changing, "a leader proposes no members record that its reader would refuse") {
   e.allow_level(known_level);
   REQUIRE(sign_in("token") == err::ok);
-  e.at(1).on_client_address(2, {"b,c", 2181});
+  auto list = members::parse_lines("server.1=a:1:1,server.2=b:1:1,server.3=c:1:1").members;
+  list[1].clients = {"b,c", 2181};
+  e.at(1).on_members({list});
   CHECK(reconfigure("", "3") == err::bad_arguments);
 
   e.at(1).on_members({{{.id = 1, .address = {"", 2001}}}});

@@ -53,6 +53,25 @@ TEST_CASE("files change the membership only if a quorum agrees and a member's fi
   CHECK(edited_ensemble("123", {"1234", "1234", "1234", "1234*"}).next() == "");
 }
 
+TEST_CASE("half of the present voters are enough together with all new voters") {
+  CHECK(edited_ensemble("123456", {"123456", "123456", "123456", "456*", "456*", "456*"}).next() == "456");
+  CHECK(edited_ensemble("1234", {"1234", "1234", "234*", "234*"}).next() == "");
+  CHECK(edited_ensemble("12345", {"12345", "12345", "12345", "45*", "45*"}).next() == "");
+}
+
+TEST_CASE("a private own line is never recorded, and keeps no edit pending") {
+  edited_ensemble ensemble("123", {"1234o*", "1234o*", "123", "1234o"});
+  ensemble.now.version = 0;
+  for (const auto id : ensemble.in_sync) ensemble.entry(id, id).address.host = "private";
+  ensemble.now.members[0].address.host = "private";
+  CHECK(ensemble.plan().next.members == nodes_named("1234o").members);
+  ensemble.now = nodes_named("1234o");
+  CHECK(ensemble.next() == "");
+  edit_detector edits(1, ensemble.files[0].listed, "");
+  edits.on_membership(ensemble.now);
+  CHECK_FALSE(edits.file().edited);
+}
+
 TEST_CASE("a new voter observes until it is in sync, and no voter leaves before the new ones have a quorum") {
   const edited_ensemble growing("123", {"12345*", "12345*", "123", "12345", ""});
   CHECK(growing.next() == "12345o");
@@ -77,6 +96,7 @@ TEST_CASE("an address changes when a quorum's files have it") {
   CHECK(ensemble.plan().next.members.at(2).address.host == "new");
   for (const node_id file : {1, 2}) ensemble.entry(file, 3).address.host = "h1";
   CHECK(ensemble.next() == "");
+  for (const node_id file : {1, 2}) ensemble.entry(file, 3).observer = true;
   CHECK(ensemble.plan().refusal.starts_with("two nodes have the address h1:2888"));
 }
 

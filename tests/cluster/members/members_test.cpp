@@ -84,11 +84,11 @@ TEST_CASE("a single voter may remain") {
   CHECK(ids(next.members) == std::vector<node_id>{3});
 }
 
-TEST_CASE("a line without a client address keeps the client address of the member") {
+TEST_CASE("a joining line without a client address keeps that of the member, and a whole list removes it") {
   auto now = three();
   now.members[0].clients = {"a", 2999};
   CHECK(changed(now, {"server.1=a:7:8", "", ""}).members[0].clients.text() == "a:2999");
-  CHECK(changed(now, {"", "", "server.1=a:7:8"}).members[0].clients.text() == "a:2999");
+  CHECK(changed(now, {"", "", "server.1=a:7:8"}).members[0].clients.port == 0);
   CHECK(changed(now, {"", "", "server.1=a:7:8;a:9"}).members[0].clients.text() == "a:9");
 }
 

@@ -46,3 +46,11 @@ TEST_CASE("a directory that has moved uses no address from before the move") {
   CHECK(is_unlisted(*used.find(3)));
   CHECK(with_usable_addresses(on_hosts({"x", "y", "added"}), file).find(3)->address.host == "added");
 }
+
+TEST_CASE("a file that is followed gives the addresses that it has, and the log keeps its own") {
+  auto file = on_hosts({"private", "b"});
+  file.from_file = true;
+  const auto used = with_usable_addresses(on_hosts({"a", "b", "c"}), file);
+  CHECK(used.members == on_hosts({"private", "b", "c"}).members);
+  CHECK(with_recorded_addresses(used).members == on_hosts({"a", "b", "c"}).members);
+}

@@ -105,14 +105,18 @@ void require_no_drill(const backup_place& place) {
   const auto data = place.configured_data();
   if (data.empty()) return;
   try {
-    if (!persistence::read_directory(data).mark->drill) return;
+    const auto found = persistence::read_directory(data);
+    command_environment env(place);
+    const bool is_guest = found.mark->is_lone_clone() && backup::recorded_backups(env, data).base_name.empty();
+    if (!found.mark->drill && !is_guest) return;
   } catch (const std::runtime_error& e) {
     complain(std::string("cannot tell whether this node belongs to a restore drill: ") + e.what());
     return;
   }
-  throw std::runtime_error(data.string() +
-                           " belongs to a restore drill, which must not change the backups; use the configuration of a "
-                           "production node, or --repository=WHERE");
+  throw std::runtime_error(
+      data.string() +
+      " belongs to a restore drill or a clone, which must not change the backups; use the configuration of a "
+      "production node, or --repository=WHERE");
 }
 
 int take_now(backup_options& o) {

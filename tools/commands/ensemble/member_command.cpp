@@ -200,6 +200,8 @@ int promote(const member_options& o) {
 }
 
 int move_to(const member_options& o) {
+  if (!o.where.node.empty() && config_of(o.where.node).members_from_file)
+    std::cerr << "with members-from-file, each node uses the addresses in its own file: write the new address there\n";
   return change_members(o, true, [&](member_list& all) { set_addresses(*known_member(all, o.id), o); });
 }
 
@@ -290,7 +292,10 @@ std::optional<std::string> try_sync(const member_options& o, const client_option
     print_members(now);
     return std::nullopt;
   }
-  const auto plan = members::member_sync(config.membership().members, o.remove_only).plan(now);
+  auto wanted = config.membership();
+  for (auto& one : wanted.members)
+    if (const auto* present = now.find(one.id); present && wanted.from_file) one.address = present->address;
+  const auto plan = members::member_sync(wanted.members, o.remove_only).plan(now);
   const auto leave_to_nodes = [&](const std::string& refusal) {
     if (o.remove_only || o.dry_run || !ask_node_to_apply_file(config))
       throw usage_error("nothing was changed: " + refusal);

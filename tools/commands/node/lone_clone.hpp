@@ -5,8 +5,8 @@
 
 namespace troupe::tools {
 
-/// Recovers such a directory in place as a drill, so that it never joins or fences the original, and never takes its repository.
-/// Does nothing for any other directory. Throws persistence::storage_error.
+/// Recovers such a directory in place, with a mark by which it never fences the original, and never takes its repository.
+/// Undoes that if the file turns out to have been wrong. Does nothing for any other directory. Throws persistence::storage_error.
 void detach_lone_clone(const node_config& file);
 
 }  // namespace troupe::tools
