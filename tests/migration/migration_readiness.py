@@ -1,5 +1,6 @@
 """What must hold before the seal, at one real ZooKeeper server."""
 
+import re
 import select
 import shutil
 import subprocess
@@ -104,6 +105,24 @@ class Readiness(MigrationCase):
         harness.wait_until(lambda: ";" + self.troupe.host(1) in early.retry(early.get, "/zookeeper/config")[0].decode(),
                            "the member list has client addresses")
         self.assertEqual(early.retry(early.get_acls, "/zookeeper/config")[0], acl)
+        self.passed = True
+
+    def test_the_cut_over_publishes_no_client_address_if_zookeeper_had_none(self):
+        self.start_one_server()
+        self.zookeeper.stop()
+        self.zookeeper.reset_configuration()
+        zoo_cfg = self.zookeeper.path(1, "zoo.cfg")
+        zoo_cfg.write_text(zoo_cfg.read_text().replace(";127.0.0.1:", "\nclientPortAddress=127.0.0.1\nclientPort="))
+        self.zookeeper.up()
+        for node in self.troupe.nodes:
+            self.troupe.configure(node, {"members": re.sub(r', clients = ".*?"', "", self.troupe.setting(node, "members"))})
+        self.troupe.start()
+        self.troupe.wait_until_ready()
+        self.troupe.migrate("cutover", self.source)
+        self.troupe.wait_for_all()
+        logs = b"".join(file.read_bytes() for file in self.zookeeper.data(1).glob("version-2/log.*"))
+        self.assertEqual(set(re.findall(rb":participant;?", logs)), {b":participant"})
+        self.assertNotIn(b";", self.client(self.troupe.host(1)).get("/zookeeper/config")[0])
         self.passed = True
 
     def test_curator_with_its_ensemble_tracker_moves_to_the_mirror_and_back(self):

@@ -140,8 +140,8 @@ std::string remote_zookeeper::probed_server() { return probed_.value().connectio
 
 session_id remote_zookeeper::probed_session() { return probed_.value().connection().session().id; }
 
-std::int64_t remote_zookeeper::config_version() try {
-  return read_members(probed_.value().session()).version;
+member_list remote_zookeeper::config() try {
+  return read_members(probed_.value().session());
 } catch (const zkclient::connection_lost& e) {
   probed_.reset();
   throw unreachable(e.what());

@@ -48,7 +48,7 @@ class remote_zookeeper final : public zookeeper_access {
   reconfig_state probe() override;
   std::string probed_server() override;
   session_id probed_session() override;
-  std::int64_t config_version() override;
+  member_list config() override;
   zk::err reconfig(const std::string& members, std::int64_t version) override;
 
  private:

@@ -41,8 +41,8 @@ class zookeeper_access {
   virtual std::string probed_server() = 0;
   /// The session of the probe, which stays open.
   virtual session_id probed_session() = 0;
-  /// Of the member list. Throws unreachable.
-  virtual std::int64_t config_version() = 0;
+  /// Throws unreachable.
+  virtual member_list config() = 0;
   /// Throws unreachable; ZooKeeper may have the request all the same.
   virtual zk::err reconfig(const std::string& members, std::int64_t version) = 0;
 };

@@ -31,8 +31,8 @@ std::int64_t seal_id_of(const mirror::voter& voter, const ensemble_view& view) {
   return is_of_earlier_release(node) ? voter.server_id : node.status->seal_id;
 }
 
-/// Curator reads the client addresses from this list.
-std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port) {
+/// Curator replaces its connect string by the client addresses in this list, so it has them only if ZooKeeper's own list has.
+std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port, bool has_clients) {
   std::string list;
   std::size_t on_loopback = 0;
   const auto voters = view.voters();
@@ -43,7 +43,8 @@ std::string sealing_list(const ensemble_view& view, std::uint16_t unused_port) {
     const endpoint quorum{clients->host, unused_port++};
     list.append(list.empty() ? "server." : ",server.").append(std::to_string(seal_id_of(voter, view)));
     list.append("=").append(quorum.text()).append(":").append(std::to_string(unused_port++));
-    list.append(":participant;").append(clients->text());
+    list.append(":participant");
+    if (has_clients) list.append(";").append(clients->text());
   }
   if (voters.size() < 2) throw refused("ZooKeeper accepts no member list with a single voter: use --guided");
   if (on_loopback != 0 && on_loopback != voters.size())
@@ -113,7 +114,7 @@ class sealer {
   }
 
   void check_seal(const ensemble_view& view) {
-    sealing_list(view, unused_port_);  // Refuses unusable addresses before any node is prepared.
+    sealing_list(view, unused_port_, true);  // Refuses unusable addresses before any node is prepared.
     if (!is_probed_) require_reconfig(zookeeper_);
     is_probed_ = true;
   }
@@ -158,7 +159,7 @@ class sealer {
       options_.report(
           "warning: a node runs an earlier release, so the seal has the fixed server ids. Any other mirror of that "
           "release with the same ids takes over too: stop it.");
-    return send_reconfig(sealing_list(view, unused_port_));
+    return send_reconfig(view);
   } catch (const unreachable& e) {
     is_probed_ = false;
     return std::string("ZooKeeper: ") + e.what();
@@ -185,11 +186,13 @@ class sealer {
     return why;
   }
 
-  std::string send_reconfig(const std::string& list) {
-    const auto version = zookeeper_.config_version();  // A failure here leaves no doubt.
+  std::string send_reconfig(const ensemble_view& view) {
+    const auto config = zookeeper_.config();  // A failure here leaves no doubt.
+    const auto has_clients = [](const auto& server) { return server.second.client_port != 0; };
+    const auto list = sealing_list(view, unused_port_, std::ranges::any_of(config.servers, has_clients));
     if (!std::exchange(has_reported_, true)) options_.report("All voters are prepared. Sealing ZooKeeper.");
     was_sent_ = true;
-    const auto error = zookeeper_.reconfig(list, version);
+    const auto error = zookeeper_.reconfig(list, config.version);
     is_sealed_ = was_sent_ = error == zk::err::ok;
     switch (error) {
       case zk::err::ok:

@@ -61,9 +61,9 @@ class simulated_command final : public migration::mirror_nodes,
   }
   std::string probed_server() override { return "zk1:2181"; }
   session_id probed_session() override { return own_session; }
-  std::int64_t config_version() override {
+  migration::member_list config() override {
     if (loses_session_before_seal) throw migration::unreachable("connection lost");
-    return 0;
+    return {};
   }
   zk::err reconfig(const std::string& list, std::int64_t) override {
     if (seal_reply) return *seal_reply;
