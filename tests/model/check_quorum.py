@@ -14,6 +14,7 @@ import tempfile
 QUORUM_MODEL = pathlib.Path(__file__).resolve().with_name("quorum.pml")
 INSTANCE_MODEL = QUORUM_MODEL.with_name("instances.pml")
 EARLY_MODEL = QUORUM_MODEL.with_name("early_commit.pml")
+FILE_MODEL = QUORUM_MODEL.with_name("files.pml")
 MEMORY_LIMIT_MB = 3500
 DEPTH_LIMIT = 10_000
 
@@ -34,6 +35,7 @@ InstanceAssumption = enum.IntFlag("InstanceAssumption", constants("Assumptions",
 InstanceSafeguard = enum.IntFlag("InstanceSafeguard", constants("Safeguards", INSTANCE_MODEL))
 InstanceProperty = enum.IntFlag("InstanceProperty", constants("Properties", INSTANCE_MODEL))
 EarlySafeguard = enum.IntFlag("EarlySafeguard", constants("Safeguards", EARLY_MODEL))
+FileSafeguard = enum.IntFlag("FileSafeguard", constants("Safeguards", FILE_MODEL))
 
 SAFETY = Property.NO_LOST_WRITE | Property.ONE_HISTORY | Property.NO_DELETION
 EVERY_FAULT = Fault(sum(Fault))
@@ -103,6 +105,15 @@ class EarlySearch(Parameters):
 
 
 @dataclasses.dataclass(frozen=True)
+class FileSearch(Parameters):
+    """The parameters of files.pml."""
+    model = FILE_MODEL
+    nodes: int = 4
+    left_out: FileSafeguard = FileSafeguard(0)
+    properties: Property = Property.NO_LOST_WRITE | Property.ONE_HISTORY
+
+
+@dataclasses.dataclass(frozen=True)
 class Counterexample:
     """A search that must fail, with a trace that matches the regular expression `story`."""
     search: Parameters
@@ -160,6 +171,7 @@ SAFE = {
     "instances-four": FOUR_VOTERS,
     "instances-copies": THREE_VOTERS.but(machines=3, fault_kinds=EMPTY_OR_COPY),
     "instances-change": InstanceSearch(founders=2, changes=1, faults=1),
+    "files-agree": FileSearch(),
     "early-commit-three": EarlySearch(),
     "early-commit-five": EARLY_FIVE.but(records=1),
     "early-commit-observer": EARLY_OBSERVER.but(records=1),
@@ -236,6 +248,8 @@ FAILING = {
     "without-new-members": Counterexample(EARLY_CHANGE.but(reads=0, left_out=EarlySafeguard.NEW_MEMBERS), "is lost"),
     "without-reply-first": Counterexample(EarlySearch(left_out=EarlySafeguard.REPLY_FIRST), "overtakes"),
     "without-last-proposed": Counterexample(EarlySearch(left_out=EarlySafeguard.LAST_PROPOSED), "is stale"),
+    "without-half-of-present": Counterexample(FileSearch(left_out=FileSafeguard.HALF_OF_PRESENT, properties=Property.NO_LOST_WRITE)),
+    "without-new-voters": Counterexample(FileSearch(left_out=FileSafeguard.NEW_VOTERS), "come to rest"),
     "without-fresh-round": Counterexample(EARLY_FIVE.but(left_out=EarlySafeguard.FRESH_ROUND), "is stale"),
 }
 
