@@ -128,10 +128,13 @@ class RollingUpgrade(harness.EnsembleTest):
 
         self.watcher.client.socket.close()
 
-        # There is no way back any more: the former release says so and ends.
+        # There is no way back once the level was raised: the former release says so and ends.
         harness.EXECUTABLE = FORMER
         self.ensemble.kill(3)
         self.ensemble.restart(3)
+        if level == former_level:
+            self.ensemble.wait_for_all()
+            return
         harness.wait_until(lambda: not self.ensemble.runs(3), "the former release ends")
         self.assertRegex(self.ensemble.server_log(3).flushed().splitlines()[-1], "newer (version|release)")
 
@@ -203,7 +206,7 @@ class Rollback(harness.EnsembleTest):
             e.configure(holder, {"max-feature-level": None})
             self.start(holder, TODAY)
             for node in e.nodes:
-                e.wait_for_metric(node, "ensemble_level", above=self.former_level)
+                e.wait_for_metric(node, "ensemble_level", equal=e.fresh_metrics(holder)["known_level"])
         self.work.check_writers()
         self.work.check(check_trees_are_equal(self))
         self.assertEqual(harness.wait_until(lambda: client.client_id, "the client is connected")[0], session)
