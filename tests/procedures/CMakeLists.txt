@@ -9,4 +9,9 @@ if(TARGET troupe)
     set_tests_properties(procedures/${name}/zookeeper PROPERTIES LABELS "procedures;soak" TIMEOUT 900
       ENVIRONMENT SCENARIO_SERVER=zookeeper)
   endforeach()
+  foreach(server troupe zookeeper)
+    add_test(NAME procedures/long_walks/${server} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/walks.py)
+    set_tests_properties(procedures/long_walks/${server} PROPERTIES LABELS "procedures;soak" TIMEOUT 3600
+      ENVIRONMENT "SCENARIO_SERVER=${server};WALK_SEEDS=5-14;TROUPE=$<TARGET_FILE:troupe>")
+  endforeach()
 endif()

@@ -1,0 +1,135 @@
+"""Seeded sequences of procedures in every style of address, while a client writes. WALK_SEEDS=FIRST-LAST walks those instead."""
+
+import os
+import random
+import shutil
+import threading
+
+from kazoo.exceptions import KazooException
+
+import harness
+from address_styles import STYLES, StyledScenario
+from remedies import IS_TROUPE
+from scenario import HIGHEST_ID, DiskSnapshot
+
+PROCEDURES = ("replace_machine", "change_observers", "change_voters", "wipe", "seed_from_peer")
+
+
+class Writer(threading.Thread):
+    def __init__(self, client):
+        super().__init__(daemon=True)
+        self.client, self.acknowledged, self.stopped = client, [], threading.Event()
+        client.create("/writes")
+        self.start()
+
+    def run(self):
+        while not self.stopped.wait(0.05):
+            try:
+                self.acknowledged.append(self.client.create("/writes/", sequence=True).rpartition("/")[2])
+            except KazooException:
+                pass
+
+    def wait_for_write(self, when):
+        before = len(self.acknowledged) + 1  # One write may be in flight.
+        harness.wait_until(lambda: len(self.acknowledged) > before, f"a write succeeds {when}", 2 * harness.PATIENCE_S)
+
+
+class Walks(StyledScenario):
+    def walk(self, seed, steps, first=()):
+        self.chance = random.Random(seed)
+        self.servers = ensemble = self.styled(STYLES[seed % len(STYLES)])
+        self.writer = Writer(self.client(ensemble))
+        self.addCleanup(self.writer.stopped.set)
+        for procedure in [*first, *self.chance.choices(PROCEDURES, k=steps)]:
+            print(f"seed {seed}, {ensemble.style}: {procedure}", flush=True)
+            getattr(self, procedure)()
+            self.assert_at_rest(ensemble)
+            minority = self.chance.sample(self.voters(), (len(self.voters()) - 1) // 2)
+            ensemble.kill(*minority)
+            self.writer.wait_for_write(f"without nodes {minority}")
+            ensemble.up()
+        self.writer.stopped.set()
+        acknowledged = set(self.writer.acknowledged)
+        for node in ensemble.nodes:
+            client = self.client(ensemble, node)
+            client.sync("/writes")
+            self.assertEqual(acknowledged - set(client.get_children("/writes")), set())
+
+    def voters(self):
+        return [node for node in self.servers.nodes if node not in self.servers.observers]
+
+    def roll(self, nodes, may_pause=False):
+        """A pause that lasts as long as a node is down never ends here, so no time is measured."""
+        ensemble = self.servers
+        dropped = set(ensemble.nodes) - set(nodes)
+        running = sorted(filter(ensemble.runs, nodes), key=lambda node: ensemble.mode(node) == "leader")
+        ensemble.nodes = sorted(nodes)
+        self.writer.client.set_hosts(ensemble.connect)
+        if may_pause:
+            self.roll_out(ensemble, ensemble.nodes)
+        else:
+            ensemble.reset_configuration()
+            ensemble.start()
+            for node in running:
+                ensemble.wait_for(lambda: all(map(ensemble.mode, self.voters())), "all voters serve")
+                ensemble.stop(node)
+                self.writer.wait_for_write(f"while node {node} restarts")
+                ensemble.start(node)
+        self.wait_for_members(ensemble)
+        for node in dropped:
+            self.erase(node)
+
+    def erase(self, node):
+        self.servers.kill(node)
+        shutil.rmtree(self.servers.data(node))
+
+    def free_id(self):
+        return min(set(range(1, HIGHEST_ID + 1)) - set(self.servers.nodes))
+
+    def replace_machine(self):
+        """ZooKeeper's servers call a lower id back at the address in their outdated files."""
+        node = self.chance.choice(self.voters()) if IS_TROUPE else max(self.voters())
+        self.erase(node)
+        self.servers.moved[node] = self.new_network().format(node)
+        self.roll(self.servers.nodes)
+
+    def change_observers(self):
+        voters = self.voters()
+        self.servers.observers = set() if self.servers.observers else {self.free_id()}
+        self.roll([*voters, *self.servers.observers])
+
+    def change_voters(self):
+        node = self.free_id() if len(self.voters()) == 3 else self.chance.choice(self.voters())
+        self.roll(set(self.servers.nodes) ^ {node}, may_pause=not IS_TROUPE)
+
+    def wipe(self):
+        node = self.chance.choice(self.servers.nodes)
+        self.erase(node)
+        self.servers.reset_configuration(node)
+        self.servers.up(node)
+
+    def seed_from_peer(self):
+        node, source = self.chance.sample(self.servers.nodes, 2)
+        self.servers.kill(node)
+        DiskSnapshot(self.servers, source).copy_to(self.servers, node)
+        self.servers.reset_configuration(node)
+        self.servers.up(node)
+
+
+def add_walk(seed, steps, *first):
+    setattr(Walks, f"test_seed_{seed}_with_{STYLES[seed % len(STYLES)]}", lambda self: self.walk(seed, steps, first))
+
+
+if seeds := os.environ.get("WALK_SEEDS"):
+    first_seed, last_seed = map(int, seeds.split("-"))
+    for one in range(first_seed, last_seed + 1):
+        add_walk(one, 5)
+else:
+    add_walk(0, 0, "replace_machine")
+    add_walk(1, 1)
+    add_walk(2, 0, "change_voters")
+    add_walk(3, 1, "change_observers")
+    add_walk(4, 1, "change_observers")
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,98 @@
+"""Files that spell addresses in their own way, that are cut short, or that are half-written."""
+
+import shutil
+import signal
+import unittest
+
+import harness
+from address_styles import StyledScenario
+from remedies import IS_TROUPE
+
+
+class WrongFiles(StyledScenario):
+    def start_with_own_line(self, ensemble):
+        ensemble.stop(1)
+        ensemble.nodes = [1]
+        ensemble.reset_configuration()
+        self.restart(ensemble, 1)
+
+    def correct_file(self, ensemble):
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration(1)
+        self.restart(ensemble, 1)
+        self.assert_survives(ensemble, 2)
+
+    def test_a_server_starts_once_with_only_its_own_line_after_the_files_have_changed_to_names(self):
+        ensemble = self.styled("numbers")
+        ensemble.style = "names"
+        self.restart_all(ensemble, [1, 2, 3])
+        self.start_with_own_line(ensemble)
+        self.correct_file(ensemble)
+
+    def after_service_as_clone(self):
+        ensemble = self.styled("numbers")
+        ensemble.stop()
+        ensemble.style = "names"
+        self.start_with_own_line(ensemble)
+        ensemble.up()
+        ensemble.stop()
+        ensemble.nodes = [1, 2, 3]
+        return ensemble
+
+    def test_a_server_that_has_served_as_a_clone_gives_way_to_its_ensemble(self):
+        ensemble = self.after_service_as_clone()
+        ensemble.reset_configuration()
+        self.restart(ensemble, 1, 2, 3)
+        self.assert_survives(ensemble, 2)
+
+    def test_a_server_that_has_served_as_a_clone_votes_again_under_its_former_file(self):
+        ensemble = self.after_service_as_clone()
+        ensemble.style = "numbers"
+        ensemble.reset_configuration()
+        ensemble.nodes = [1, 2]
+        ensemble.up()
+        self.assert_children(ensemble, "/app", ["before"])
+
+    def test_one_server_that_lists_itself_with_the_wildcard_becomes_three(self):
+        ensemble = self.styled("wildcard", "standaloneEnabled=false\n", size=1)
+        ensemble.stop()
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration()
+        ensemble.up(1, 2)
+        ensemble.start(3)
+        self.assert_at_rest(ensemble)
+        ensemble.kill(3)
+        shutil.rmtree(ensemble.data(3))
+        ensemble.reset_configuration(3)
+        ensemble.start(3)
+        self.assert_survives(ensemble, 1)
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper reads its file only at the start")
+    def test_files_that_are_being_written_change_no_vote_and_lose_no_address(self):
+        ensemble = self.styled("numbers")
+        for node in 1, 2:
+            file = ensemble.path(node, "zoo.cfg")
+            text = file.read_text().partition("server.3")[0]
+            file.write_text(text + "server.3=127.")
+            ensemble.server_log(node).wait_for("its addresses are not used")
+            file.write_text(text)
+        self.assert_at_rest(ensemble)
+        self.assert_survives(ensemble, 1)
+
+    def test_addresses_that_are_written_ahead_of_a_move_do_not_prevent_an_election(self):
+        ensemble = self.styled("numbers")
+        for node in ensemble.nodes:
+            file = ensemble.path(node, "zoo.cfg")
+            file.write_text(file.read_text().replace("=127.1.1.", "=127.1.2."))
+        leader = ensemble.leader()
+        if IS_TROUPE:
+            ensemble.wait_for(lambda: all("=127.1.2." in harness.four_letter_word(one, "conf") for one in ensemble.addresses),
+                              "the nodes have read their files")
+        ensemble.signal(signal.SIGSTOP, leader)
+        ensemble.wait_for(lambda: ensemble.leader() not in (0, leader), "another node leads")
+        ensemble.signal(signal.SIGCONT, leader)
+        ensemble.up()
+
+
+if __name__ == "__main__":
+    harness.main()
