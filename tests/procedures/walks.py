@@ -65,7 +65,8 @@ class Walks(StyledScenario):
         running = sorted(filter(ensemble.runs, nodes), key=lambda node: ensemble.mode(node) == "leader")
         ensemble.nodes = sorted(nodes)
         self.writer.client.set_hosts(ensemble.connect)
-        if may_pause:
+        # ZooKeeper may stay without a leader during a restart if a server does not list itself by its public address.
+        if may_pause or (not IS_TROUPE and ensemble.style in ("private", "wildcard")):
             self.roll_out(ensemble, ensemble.nodes)
         else:
             ensemble.reset_configuration()
