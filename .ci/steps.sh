@@ -95,12 +95,15 @@ configure() {
   cmake --fresh --preset "$1"
 }
 
+# Compilers run about a tenth faster in a virtual machine if their heap has huge pages.
+with_huge_pages() { GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1} "$@"; }
+
 # build PRESET [TARGET...]
 build() {
   local preset=$1
   shift
   configure "$preset"
-  cmake --build --preset "$preset" ${1:+--target "$@"}
+  with_huge_pages cmake --build --preset "$preset" ${1:+--target "$@"}
 }
 
 # The files of the repository that match the patterns, also new ones that git does not know yet.
