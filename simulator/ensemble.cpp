@@ -776,7 +776,10 @@ void ensemble::from_node(node& n, const envelope& m) {
     if (n.role == commit::role::leading) world_.count("leader established");
     n.port->rules().dials().on_role(n.role != commit::role::looking, world_.now_ms());
     // In fence_check.cpp the old nodes have a quorum, which serves in a partition or beside a drill.
-    if (n.lineage < current_ && n.role != commit::role::looking && world_.times("service after a recovery") == 0)
+    // A restore keeps its node paused until the old nodes have their orders, and they may elect a leader until then.
+    const auto runs_new_data = [this](node_id id) { return at(id).up && at(id).lineage == current_; };
+    if (n.lineage < current_ && n.role != commit::role::looking && world_.times("service after a recovery") == 0 &&
+        std::ranges::any_of(ids_, runs_new_data))
       world_.breach("ensembles_apart", "node " + std::to_string(n.id) + " serves with data from before the recovery");
     if (is_retired(n.instance) && n.role != commit::role::looking)
       world_.breach("retired_stays_out", "node " + std::to_string(n.id) + " serves on a machine that was replaced");
