@@ -57,6 +57,9 @@ class Runbook(MigrationCase):
     def run_troupe(self, command, expected):
         program, *arguments = command.split()
         self.assertEqual(program, "troupe")
+        # The nodes of the page have one client port, and those of the test have one host.
+        if arguments[0] == "migrate" and "--config-file" in command:
+            arguments.append("--server=" + self.troupe.connect)
         done = subprocess.run([os.path.abspath(harness.EXECUTABLE), *arguments], cwd=self.dir, env=self.troupe.environment, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=150)
         self.assertEqual(done.returncode, 0, command + "\n" + done.stdout)
