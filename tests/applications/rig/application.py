@@ -132,6 +132,10 @@ class Application:
         """The name of the process that leads the application."""
         return self.driver.ask("active")
 
+    def is_redundant(self):
+        """Whether the application keeps its work if the active process is killed now."""
+        return True
+
     def own_events(self, server):
         """Further events of this application alone, by name. `server` is "zookeeper" or "troupe"."""
         return {}

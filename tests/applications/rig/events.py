@@ -26,6 +26,7 @@ SABOTAGE_DEADLINE_S = 3 * SESSION_TIMEOUT_MS / 1000
 
 
 def _active(application):
+    application.wait_for(application.is_redundant, "the application can spare a process")
     return application.wait_for(application.active, "a process of the application is active")
 
 

@@ -30,6 +30,7 @@ class Scenario(kafka.Scenario):
             with open(servers.path(node, "zoo.cfg"), "a") as file:
                 file.write(f"secureClientPort=228{node}\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
                            f"ssl.keyStore.location={both}\nssl.trustStore.location={certificate}\n"
+                           "ssl.enabledProtocols=TLSv1.2,TLSv1.3\n"  # Kafka offers only TLS 1.2.
                            "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n")
         self.settings = {"zookeeper.connect": ",".join(f"127.0.0.1:228{node}" for node in servers.nodes) + "/kafka",
                          "zookeeper.ssl.client.enable": "true", "zookeeper.clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",

@@ -1,6 +1,7 @@
 """Two Pulsar brokers and one bookie. Every second message begins a new ledger, and so writes znodes."""
 
 import json
+import pathlib
 
 import packages
 from application import SESSION_TIMEOUT_MS, Application, http, properties
@@ -14,7 +15,7 @@ class Scenario(Application):
 
     def install(self):
         libraries = packages.maven(f"org.apache.pulsar:pulsar-broker:{self.version}", boms=(f"org.apache.pulsar:pulsar:{self.version}",))
-        self.classpath = packages.javac(libraries, "Driver.java", "PulsarDriver.java")
+        self.classpath = packages.javac(libraries, "Driver.java", "PulsarDriver.java", "PulsarLargeBatch.java")
 
     def start(self):
         brokers = "pulsar://" + ",".join(f"127.0.0.1:{port}" for port in PORTS)
@@ -36,6 +37,15 @@ class Scenario(Application):
                 "loadBalancerOverrideBrokerNicSpeedGbps": 1, "topicLevelPoliciesEnabled": "false", "systemTopicEnabled": "false"}))
             self.spawn(f"broker-{port}", self.java("org.apache.pulsar.PulsarBrokerStarter", "--broker-conf", broker, heap_mib=400))
         self.spawn_driver(self.java("-Dlog4j2.level=WARN", "PulsarDriver", brokers))
+
+    def own_events(self, server):
+        # ZooKeeper's heap is too small for that reply.
+        return {"large-batch": self.read_large_batch} if server == "troupe" else {}
+
+    def read_large_batch(self, _, work):
+        self.run("large-batch", self.java("PulsarLargeBatch", self.connect))
+        logs = (pathlib.Path(self.servers.path(node, "log")).read_bytes() for node in self.servers.nodes)
+        assert any(b"the reply to its multiRead exceeds" in log for log in logs), "no node has refused the batch"
 
     def active(self):
         def owner(port):

@@ -57,10 +57,16 @@ class Scenario(Application):
         documents = self.request("work/select?q=*:*&rows=10000")["response"]["docs"]
         return [int(document["id"]) for document in documents if "work-" + document["id"] in aliases]
 
-    def active(self):
+    def live_replica_states(self):
         cluster = self.collections("CLUSTERSTATUS")["cluster"]
         replicas = cluster["collections"]["work"]["shards"]["shard1"]["replicas"].values()
-        assert all(one["state"] == "active" for one in replicas if one["node_name"] in cluster["live_nodes"]), "a replica is recovering"
+        return [one["state"] for one in replicas if one["node_name"] in cluster["live_nodes"]]
+
+    def is_redundant(self):
+        return self.live_replica_states() == ["active", "active"]
+
+    def active(self):
+        assert all(state == "active" for state in self.live_replica_states()), "a replica is recovering"
         return "solr-" + self.collections("OVERSEERSTATUS")["leader"].removeprefix("127.0.0.1:").removesuffix("_solr")
 
     def own_events(self, server):
