@@ -108,10 +108,14 @@ class Reconfig(harness.EnsembleTest):
     def test_the_shell_understands_the_members_before_and_after_a_change(self):
         """By the parser that Curator follows an ensemble with, too."""
         self.ensemble.wait_for_all()
-        said = self.shell("config -c", "addauth digest super:secret", "reconfig -remove 3", "config -c", node=1)
+        ports = {node: self.ensemble.address(node)[1] for node in (1, 2)}
+        lines = ",".join(f"server.{node}=127.0.0.1:{port + 500}:{port + 1500};127.0.0.1:{port}" for node, port in ports.items())
+        said = self.shell("config -c", "addauth digest super:secret", "reconfig -remove 3", "config -c",
+                          "reconfig -members " + lines, "config -c", node=1)
         self.assertNotIn("Exception", said)
-        hosts = re.findall(r"(?m)^[0-9a-f]+ (\S+)$", said)[-1].split(",")
-        self.assertEqual(sorted(hosts), [self.ensemble.host(1), self.ensemble.host(2)])
+        unasked, given = re.findall(r"(?m)^[0-9a-f]+ (\S+)$", said)[-2:]
+        self.assertEqual(unasked, ",")
+        self.assertEqual(sorted(given.split(",")), [self.ensemble.host(1), self.ensemble.host(2)])
 
 
 if __name__ == "__main__":
