@@ -3,7 +3,7 @@ if(TARGET troupe AND NOT TROUPE_SANITIZE)
   foreach(test package embedded debian releases)
     troupe_python_test(package ${test}.py ${CMAKE_BINARY_DIR})
   endforeach()
-  set_tests_properties(package/package PROPERTIES PROCESSORS 2 COST 80)  # It compiles, while most other tests wait.
+  set_tests_properties(package/package PROPERTIES PROCESSORS 2 COST 80 TIMEOUT 1200)  # It compiles, while most other tests wait.
   set_property(TEST package/embedded package/debian package/releases APPEND PROPERTY LABELS release)  # They build or pack Troupe again.
   set_tests_properties(package/embedded package/releases PROPERTIES TIMEOUT 3000)
   troupe_python_test(package containers.py)
