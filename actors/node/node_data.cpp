@@ -10,8 +10,7 @@ namespace troupe::actors {
 node_data open_node_data(const node_config& file, const start_plan& plan) {
   const auto& config = plan.config;
   node_data data;
-  const auto found = persistence::read_directory(config.data_dir);
-  data.client_address = *found.client_address;
+  data.client_address = *persistence::read_directory(config.data_dir).client_address;
   const auto opening = std::chrono::steady_clock::now();
   data.storage = persistence::open_storage(plan.storage);
   data.load_time = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - opening);
@@ -33,10 +32,6 @@ node_data open_node_data(const node_config& file, const start_plan& plan) {
   auto applied = storage.database->zxid();
   data.mirror = mirror_start_of(config, storage);
   data.links = links_of(file, config, storage);
-  // Nothing shows what the file said before the directory was emptied, so it counts as edited. A recovery empties
-  // directories too, but its voters stay until the operator fails back.
-  if (config.members_from_file && !found.has_files_of_a_node() && !*found.last_order && found.mark->empty())
-    persistence::system_medium().replace(config.data_dir / persistence::listed_file, "");
   spdlog::info(fmt::format("data of {}: checkpoint at {:#x} with {} znodes, log from {:#x} to {:#x}, epoch {}",
                            config.data_dir.string(), applied, storage.database->node_count(), log_state.base,
                            log_state.last, log_state.current_epoch));

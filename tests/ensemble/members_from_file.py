@@ -3,7 +3,6 @@
 import os
 import pathlib
 import re
-import shutil
 import signal
 
 import findings
@@ -83,15 +82,6 @@ class MembersFromFile(findings.FindingTest):
         self.wait_for_voters([1, 2])
         self.wait_for(lambda: len(self.wait_for_finding("members-differ", "of node 1")["remedies"]) == 2, "all files are known")
         self.run_remedy(self.wait_for_finding("members-differ", "of node 1"), "If the files are right")
-        self.wait_for_voters([1, 2, 3])
-
-    def test_the_file_of_an_empty_node_counts_without_an_edit(self):
-        e = self.ensemble
-        e.tool("member", "remove", "3", self.place)
-        self.wait_for_voters([1, 2])
-        e.kill(2)
-        shutil.rmtree(e.data(2))
-        e.restart(2)
         self.wait_for_voters([1, 2, 3])
 
 
