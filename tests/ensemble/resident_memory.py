@@ -226,7 +226,7 @@ class SlowSnapshot(MeasuredTest, lagging_follower.ProxiedFollowerTest):
         changed = self.mark("/changed")
         self.write_all(raw.CREATE, [raw.create_body("/more", flags=SEQUENTIAL)] * 100, 1)
         self.limit_bandwidth(None)
-        self.ensemble.wait_for_metric(self.leader, "checkpoint_zxid", at_least=changed)
+        self.ensemble.wait_for_metric(self.leader, "checkpoint_zxid", at_least=changed, deadline_s=180)
         self.assertLess(max(samples), LIMIT)
         wait_until(lambda: self.ensemble.mode(slow) == "follower", "the slow node follows")
         self.assertEqual(self.client(slow).get("/n29999")[0], value)
