@@ -74,6 +74,7 @@ class machine {
 
   void end() {
     settle(SIZE_MAX);
+    retry_refused_writes();
     FUZZ_CHECK(node_.outstanding() == 0, std::to_string(node_.outstanding()));
     for (auto& [id, c] : open_)
       FUZZ_CHECK(c.replies == c.frames,
@@ -96,6 +97,18 @@ class machine {
     jute::writer w(out);
     w.i32(0), w.i64(0), w.i32(seconds * 1000), w.i64(s), w.buffer(password);
     return out;
+  }
+
+  /// A write that was refused for lack of disk space gets its reply only once there is room.
+  void retry_refused_writes() {
+    node_.on_space(false);
+    for (int tick = 0; tick < 20; ++tick) {
+      now_ms_ += 100;
+      commit::effects fx;
+      node_.on_tick(now_ms_, fx);
+      take(fx);
+      settle(SIZE_MAX);
+    }
   }
 
   void step_other(fuzz::input& in) {
