@@ -4,9 +4,12 @@ namespace troupe::peer {
 
 namespace {
 
+bool may_fence(const faction& side) {
+  return side.has_served && !side.mark.empty() && !side.mark.drill && !side.mark.is_lone_clone();
+}
+
 bool supersedes(const faction& later, std::uint64_t earlier_id) {
-  return later.has_served && !later.mark.empty() && !later.mark.drill && !later.mark.is_lone_clone() &&
-         later.history.descends_from(earlier_id);
+  return may_fence(later) && later.history.descends_from(earlier_id);
 }
 
 }  // namespace
@@ -47,7 +50,11 @@ bool join_history(options& own, const hello_result& peer) {
 }
 
 bool has_superseded_us(const options& own, const hello_result& peer) {
-  return supersedes({peer.mark, peer.history, peer.ensemble_id != 0}, own.ensemble_id);
+  const faction theirs{peer.mark, peer.history, peer.ensemble_id != 0};
+  // An ensemble gets its id once every member has taken part. So voters that have lost their disks, and have bootstrapped again
+  // while their recovered standby was out of reach, have none.
+  const bool lacks_id = !own.fresh && own.mark.empty() && own.history.id == 0;
+  return lacks_id ? may_fence(theirs) : supersedes(theirs, own.ensemble_id);
 }
 
 bool replaces_connection(const options& own, const hello_result& peer, zab::instance_id connected, bool peer_dialled) {

@@ -224,7 +224,10 @@ std::string directory_state::foreign_part(const directory_owner& ours) const {
 }
 
 node_id directory_state::fenced_by() const {
-  return fence->recovered != 0 && fence->ensemble_id == history_without_log().id ? fence->recovered : node_id{0};
+  if (fence->recovered == 0) return 0;
+  // Data that was fenced without an id may have a founding record that is not committed.
+  const bool applies = fence->ensemble_id == 0 ? mark->empty() : fence->ensemble_id == history_without_log().id;
+  return applies ? fence->recovered : node_id{0};
 }
 
 std::optional<zab::membership> directory_state::usable_members(zab::membership file) const {

@@ -177,6 +177,14 @@ TEST_CASE("a node is fenced only by a serving successor that answers at a member
   SUBCASE("without a quorum") { next.ensemble_id = 0; }
   SUBCASE("unrelated") { next.history = {0xb}; }
   SUBCASE("another secret") { next.secret = "theirs"; }
+  SUBCASE("this node has bootstrapped without that member, and has no id") {
+    old.ensemble_id = 0;
+    old.history = {};
+    SUBCASE("recovered") { fences = true; }
+    SUBCASE("a drill") { next.mark = "drill:recovered"; }
+    SUBCASE("without a quorum") { next.ensemble_id = 0; }
+    SUBCASE("this node has restored data") { old.mark = "restored"; }
+  }
   peer::peer_rules dialer(old, 0);
   peer::peer_rules acceptor(next, 0);
   peer::handshake theirs;

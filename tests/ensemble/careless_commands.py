@@ -1,6 +1,5 @@
 """`restore` and `recover`, one step beside the runbook: on the wrong machine, on stopped nodes, or during a partition."""
 
-import json
 import pathlib
 import shutil
 
@@ -146,7 +145,7 @@ class LivingVoters(CarelessTest):
         self.assertEqual(self.set_aside(3), [])
         self.assertRegex(e.tool("recover", self.file(3), "--yes", "--use=data", "--ignore-lease"), r"Age: that transaction is \d+ s old")
 
-    def test_a_first_site_that_boots_empty_after_a_failover_does_not_harm_the_second(self):
+    def test_a_first_site_that_boots_empty_after_a_failover_is_fenced_by_the_second(self):
         e = self.begin_with_backups()
         self.reconfig(1, joining=f"server.3={e.peer_address(3)}:{e.peer_port(3) + 100}:observer")
         e.stop(1, 2, 3)
@@ -158,23 +157,25 @@ class LivingVoters(CarelessTest):
         wait_for_finding(self.file(3), "no-quorum")
         e.tool("recover", self.file(3), "--yes", "--ignore-lease")
         self.archive(3, "/after-the-failover")
+        # The first site does not reach node 3.
+        e.tool("member", "address", "3", e.peer_address(6), self.file(3))
+        e.wait_for(lambda: not is_open(e.peer_port(3)), "node 3 has moved")
         e.stop(3)
         e.start(1, 2)
         self.create(1, "/on-the-empty-tree")
         e.start(3)
-        remedies = wait_for_finding(self.file(1), "node-down", "ensemble id mismatch")["remedies"]
-        self.assertNotIn("/resync", json.dumps(remedies))
-        self.assertIn("If both sides serve", remedies[0]["text"])
-        # The first site no longer reaches node 3.
-        e.tool("member", "address", "3", e.peer_address(6), self.file(3))
-        e.wait_for(lambda: not is_open(e.peer_port(3)), "node 3 has moved")
+        e.wait_for_service(3)
         self.archive(3, "/with-the-lease")
         self.assert_restore_fails("the unreachable nodes are alive", self.file(1))
         e.tool("member", "address", "3", e.peer_address(3), self.file(3))
-        e.stop(1, 2)
         for node in 1, 2:
+            wait_for_finding(self.file(node), "node-fenced")
+        self.assertEqual((e.mode(1), e.mode(2)), ("", ""))
+        for node in 1, 2:
+            e.stop(node)
             pathlib.Path(e.data(node), "resync").touch()
-        e.start(1, 2)
+            e.start(node)
+            e.wait_for_service(node)
         self.check_one_tree((1, 2, 3), "/after-the-failover", "/with-the-lease")
 
 
