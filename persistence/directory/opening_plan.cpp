@@ -9,10 +9,11 @@ namespace {
 constexpr std::size_t max_ensemble_name = 255;
 
 /// ZooKeeper's operators seed a node with a copy of another node's files. As a copy it gets a new instance id, and is not
-/// trusted to have all that this node has acknowledged. That also makes a mistyped id harmless.
+/// trusted to have all that this node has acknowledged. That also makes a mistyped id harmless, and lets a standalone
+/// node take any id when it grows.
 bool is_seeded(const directory_state& found, const storage_settings& s) {
   return !s.decides_alone && found.is_of_another_member(s.self, s.ensemble) &&
-         (*found.is_copy || (found.has_log && *found.members));
+         (*found.is_copy || (found.has_log && (*found.members || !*found.origin)));
 }
 
 void plan_ownership(const directory_state& found, const storage_settings& s, opening_plan& plan) try {

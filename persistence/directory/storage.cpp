@@ -126,6 +126,8 @@ opening_plan check_and_plan(const directory_state& found, const storage_settings
 void take_from_member(const directory_state& found, node_id self, medium& on) {
   const auto former = found.owner->value();
   if (!*found.is_copy) mark_borrowed(found.path, former.node, on);
+  // The former id of a standalone node is free, so an empty node that takes it has not lost any data.
+  if (!*found.members) on.move(found.path / reached_file, {});
   // The directory's own identity comes last, so that the next start repeats an interrupted run.
   for (auto [part, owner] : {std::pair(found.path / "log", *found.log_owner),
                              std::pair(found.path / "state", *found.state_owner), std::pair(found.path, former)}) {

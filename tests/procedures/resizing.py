@@ -50,8 +50,17 @@ class Resizing(EditScenario):
         ensemble.nodes = [node]
         ensemble.up()
         self.create(ensemble, "/app/before")
+        if SERVER is zoo_servers.Troupe:
+            ensemble.wait_for((ensemble.data(node) / "troupe/log/reached").exists, "the node has noted how far its log reaches")
         ensemble.stop()
         return ensemble
+
+    def test_a_standalone_server_without_myid_becomes_server_3(self):
+        ensemble = self.standalone_without_id(3)
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration()
+        self.restart(ensemble, 3, 2, 1)
+        self.assert_survives(ensemble, 3)
 
     def test_the_directory_of_a_standalone_server_seeds_the_other_two(self):
         ensemble = self.standalone_without_id(1)
