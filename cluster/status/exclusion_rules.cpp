@@ -104,18 +104,18 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
   finding found{"node-unlisted", severity::warning, id,
                 "this data was cloned or moved, and the configuration file has no address for " + node_text(id) +
                     ", which is a member"};
-  if (view.is_serving()) {
+  if (view.is_serving())
     found.remedies.push_back(
         {"If it was left behind on purpose, remove it.", node.for_ensemble("member remove " + std::to_string(id))});
-  } else if (std::ranges::count(view.members.members, false, zab::is_unlisted) <= 1) {
+  found.remedies.push_back(
+      {"If it still belongs, list it in " + node.config_file() + ", and restart this node.", node.safe_restart()});
+  // This comes last, because on a member whose file was cut short it would fence the other members.
+  if (!view.is_serving() && std::ranges::count(view.members.members, false, zab::is_unlisted) <= 1)
     found.remedies.push_back(
-        {"If this is a copy for tests, make it an ensemble of its own. The original is not affected.",
+        {"Only if this machine is not a member, but has a copy for tests: make it an ensemble of its own.",
          runs_in_pod(node) ? node.for_node_with_input("recover")
                            : node.while_stopped("troupe recover --data=" + node.data_dir() + " --in-place --use=data"),
          {action::recover, {command_node(view)}}});
-  }
-  found.remedies.push_back(
-      {"If it still belongs, list it in " + node.config_file() + ", and restart this node.", node.safe_restart()});
   return found;
 }
 

@@ -4,7 +4,7 @@ import socket
 
 import harness
 import zoo_servers
-from remedies import IS_TROUPE, follow_first_remedy, wait_until_healthy
+from remedies import IS_TROUPE, follow_first_remedy, follow_remedy, wait_until_healthy
 from scenario import DiskSnapshot, Scenario, hide_copy
 from status_reads import wait_for_finding
 
@@ -79,7 +79,7 @@ class Clones(Scenario):
                 hide_copy(test, 1)
             test.start()
             if is_block_clone and IS_TROUPE:  # A member whose file was cut short looks the same, and loses writes in ZooKeeper.
-                follow_first_remedy(self, test, 1, "node-unlisted")
+                follow_remedy(self, test, 1, "node-unlisted", -1, "a copy for tests")
             self.assert_children(test, "/app", ["shared"])
 
     def test_two_clones_start_beside_an_empty_voter(self):

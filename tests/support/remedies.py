@@ -21,16 +21,20 @@ def wait_until_healthy(ensemble: zoo_servers.ZooServers) -> None:
 
 
 def follow_first_remedy(test: scenario.Scenario, ensemble: zoo_servers.ZooServers, node: int, finding: str, text: str = "") -> None:
-    """Waits until the finding comes first on the node's machine, and pastes its first command into a shell, which may become the node."""
+    follow_remedy(test, ensemble, node, finding, 0, text)
+
+
+def follow_remedy(test: scenario.Scenario, ensemble: zoo_servers.ZooServers, node: int, finding: str, index: int, text: str) -> None:
+    """Waits until the finding comes first on the node's machine, and pastes that remedy into a shell, which may become the node."""
     ensemble.wait_for(lambda: harness.four_letter_word(ensemble.address(node), "ruok"), "the node answers")
     status = wait_for_status(f"--zoo-cfg={ensemble.path(node, 'zoo.cfg')}",
                              lambda now: now["findings"] and now["findings"][0]["id"] == finding
-                             and text in now["findings"][0]["remedies"][0]["text"], f"{finding} comes first")
+                             and text in now["findings"][0]["remedies"][index]["text"], f"{finding} comes first")
     ensemble.path(node, "troupe").symlink_to(os.path.abspath(harness.EXECUTABLE))
     environment = dict(os.environ, PATH=f"{ensemble.path(node)}:{os.environ['PATH']}", TROUPE_AUTH=zoo_servers.SUPERUSER)
     threading.Thread(target=ensemble._processes[node].wait, daemon=True).start()  # The command waits even for a zombie.
     with open(ensemble.path(node, "log"), "ab") as log:
-        shell = subprocess.Popen(["bash", "-c", status["findings"][0]["remedies"][0]["command"]], env=environment,
+        shell = subprocess.Popen(["bash", "-c", status["findings"][0]["remedies"][index]["command"]], env=environment,
                                  stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     test.addCleanup(shell.wait)
     test.addCleanup(shell.kill)
