@@ -3,6 +3,7 @@ import ctypes
 import glob
 import json
 import os
+import select
 import shutil
 import socket
 import ssl
@@ -25,6 +26,7 @@ ODD_NAME = ("CN=\\ app\\ ,2.5.4.12=#0c024472,1.2.840.113549.1.9.1=#16056140622e6
 WHO_AM_I = 107
 JAVA_CLASSES = ["/usr/share/java/zookeeper.jar", "/usr/share/java/zookeeper-jute.jar", "/usr/share/java/slf4j-api.jar",
                 "/usr/share/java/slf4j-simple.jar", "/usr/share/java/commons-cli.jar", *glob.glob("/usr/share/java/netty*.jar")]
+CURATOR_CLASSES = [f"/usr/share/java/{name}.jar" for name in ("curator-framework", "curator-client", "guava")]
 
 
 def c_client():
@@ -392,6 +394,41 @@ ssl.trustStore.password=
         client.start(60)
         self.assertEqual(client.create("/a"), "/a")
         self.log.assert_lacks("is ignored")
+
+    @unittest.skipUnless(shutil.which("javac") and all(map(os.path.exists, CURATOR_CLASSES + JAVA_CLASSES)),
+                         "needs Debian's packages default-jdk-headless and libcurator-recipes-java")
+    def test_curator_stays_at_the_tls_ports_through_a_membership_change_and_a_rolling_restart(self):
+        ensemble = harness.Ensemble(3, {"ballast": "false", "tls-certificate": f'"{self.node_file}"', "secure-client-port": 0})
+        self.addCleanup(ensemble.close)
+        first_port = harness.free_ports(4)
+
+        def restart(node):
+            ensemble.kill(node)
+            ensemble.restart(node)
+            ensemble.wait_for_all()
+
+        for node in ensemble.nodes:
+            ensemble.configure(node, {"secure-client-port": first_port + node})
+            restart(node)
+        servers = ",".join(f"127.0.0.1:{first_port + node}" for node in ensemble.nodes)
+        flags = {"client.secure": "true", "clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",
+                 "ssl.trustStore.location": self.ours.file}
+        curator = self.enterContext(subprocess.Popen(
+            ["java", "-XX:TieredStopAtLevel=1", "-cp", ":".join(CURATOR_CLASSES + JAVA_CLASSES),
+             *(f"-Dzookeeper.{key}={value}" for key, value in flags.items()), harness.SOURCE / "tests/migration/TrackingCurator.java", servers],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True))
+        self.addCleanup(curator.kill)
+
+        def session_and_servers():
+            print(file=curator.stdin, flush=True)
+            self.assertTrue(select.select([curator.stdout], [], [], 2 * harness.PATIENCE_S)[0], "Curator does not answer")
+            return curator.stdout.readline().split()
+
+        session, _ = session_and_servers()
+        ensemble.tool("member", "add", "4", f"127.0.0.1:{first_port}", "--observer", "--config-file=" + ensemble.path(1, "node.conf"))
+        for node in ensemble.nodes:
+            restart(node)
+            self.assertEqual(session_and_servers(), [session, servers])
 
 
 # Those of kazoo and of sockets would bury a failure.
