@@ -49,12 +49,12 @@ bool join_history(options& own, const hello_result& peer) {
   return true;
 }
 
-bool has_superseded_us(const options& own, const hello_result& peer) {
+bool has_superseded_us(const options& own, const hello_result& peer, bool lists_us) {
   const faction theirs{peer.mark, peer.history, peer.ensemble_id != 0};
   // An ensemble gets its id once every member has taken part. So voters that have lost their disks, and have bootstrapped again
   // while their recovered standby was out of reach, have none.
   const bool lacks_id = !own.fresh && own.mark.empty() && own.history.id == 0;
-  return lacks_id ? may_fence(theirs) : supersedes(theirs, own.ensemble_id);
+  return lacks_id ? lists_us && may_fence(theirs) : supersedes(theirs, own.ensemble_id);
 }
 
 bool replaces_connection(const options& own, const hello_result& peer, zab::instance_id connected, bool peer_dialled) {

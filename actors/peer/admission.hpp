@@ -25,7 +25,8 @@ bool would_join(const options&, const hello_result& peer);
 bool join_history(options&, const hello_result& peer);
 
 /// Whether a recovery or a restore has made the peer's ensemble from ours, and that ensemble has begun to serve. A drill does not count.
-bool has_superseded_us(const options&, const hello_result& peer);
+/// `lists_us`: the peer has dialed this node, which stands in for that kinship if our ensemble has no id.
+bool has_superseded_us(const options&, const hello_result& peer, bool lists_us);
 
 /// Whether a new connection may take the place of the one that the same node id already has, with the instance `connected`.
 bool replaces_connection(const options&, const hello_result& peer, zab::instance_id connected, bool peer_dialled);

@@ -81,6 +81,7 @@ shared_bytes peer_rules::first_hello(handshake& state) const {
 handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, std::int64_t now_ms) {
   state.said = check_hello(options_, body, options_.ensemble_level);
   const auto& said = state.said;
+  if (state.dialed == 0) callers_[said.from] = said.instance;
   handshake_step step{.error = objection(state, now_ms)};
   const bool has_secret = !options_.secret.empty() && !said.secret.challenge.empty();
   if (state.dialed != 0) {
@@ -120,7 +121,8 @@ handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& 
 
 /// Only an answer at a member's address counts, because a clone can call from anywhere with the same ids and secrets.
 bool peer_rules::is_fenced_by(const handshake& refused, std::int64_t now_ms) {
-  if (!options_.store_fence || !has_superseded_us(options_, refused.said)) return false;
+  const bool lists_us = callers_.contains(refused.dialed) && callers_.at(refused.dialed) == refused.said.instance;
+  if (!options_.store_fence || !has_superseded_us(options_, refused.said, lists_us)) return false;
   if (refused.dialed != refused.said.from || std::ranges::count(options_.members, refused.dialed_at) == 0) return false;
   if (!certificate_objection(refused, now_ms).empty() || !secret_objection(refused).empty()) return false;
   std::exchange(options_.store_fence, nullptr)(options_.ensemble_id, refused.dialed);

@@ -89,7 +89,8 @@ class peer_rules {
   options options_;
   dialer dialer_;
   std::map<node_id, connection> connected_;
-  std::map<node_id, answer> answers_;  ///< to the last dial of each peer that got one
+  std::map<node_id, zab::instance_id> callers_;  ///< the last instance of each peer that has dialed this node
+  std::map<node_id, answer> answers_;            ///< to the last dial of each peer that got one
 };
 
 }  // namespace troupe::peer

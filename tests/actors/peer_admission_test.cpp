@@ -171,6 +171,7 @@ TEST_CASE("a node is fenced only by a serving successor that answers at a member
   next.secret = old.secret;
   peer::handshake ours{.dialed = 2, .dialed_at = old.members.back()};
   bool fences = false;
+  bool has_called = false;
   SUBCASE("recovered") { fences = true; }
   SUBCASE("a drill") { next.mark = "drill:recovered"; }
   SUBCASE("a clone") { ours.dialed_at.host = "staging"; }
@@ -180,13 +181,18 @@ TEST_CASE("a node is fenced only by a serving successor that answers at a member
   SUBCASE("this node has bootstrapped without that member, and has no id") {
     old.ensemble_id = 0;
     old.history = {};
+    has_called = true;
     SUBCASE("recovered") { fences = true; }
+    SUBCASE("the other ensemble does not list this node") { has_called = false; }
     SUBCASE("a drill") { next.mark = "drill:recovered"; }
     SUBCASE("without a quorum") { next.ensemble_id = 0; }
     SUBCASE("this node has restored data") { old.mark = "restored"; }
   }
   peer::peer_rules dialer(old, 0);
   peer::peer_rules acceptor(next, 0);
+  peer::handshake call{.dialed = 1};
+  peer::handshake answer;
+  if (has_called) dialer.on_hello(answer, acceptor.first_hello(call), 0);
   peer::handshake theirs;
   dialer.on_hello(ours, acceptor.on_hello(theirs, dialer.first_hello(ours), 0).reply.value().body, 0);
   CHECK(dialer.is_fenced_by(ours, 0) == fences);
