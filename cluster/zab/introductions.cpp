@@ -124,7 +124,7 @@ introductions::outcome introductions::judge(const introduction& said, const memb
   if (!same_ensemble && history.committed_identity().id != 0)
     return serving && is_stray_of(ours, theirs) ? outcome::data_is_obsolete : outcome::foreign;
   if (history.lacks_announced() && is_stray_of(theirs, history.now())) return outcome::foreign;
-  if (!same_ensemble && cannot_join(theirs.identity)) return outcome::foreign;
+  if (!same_ensemble && cannot_join(theirs)) return outcome::foreign;
   if (const auto conflict = same_ensemble ? find_conflict(said, theirs) : std::nullopt) return *conflict;
   if (zxid <= history.logged_zxid()) return outcome::nothing_new;
   // A follower hears of the members from its leader, and not from a node that has no quorum behind it.
@@ -157,8 +157,11 @@ std::optional<introductions::outcome> introductions::find_conflict(const introdu
 }
 
 /// For a node without a committed identity: it is empty, it lags behind the founding record, or its data is from elsewhere.
-bool introductions::cannot_join(const ensemble_identity& theirs) const {
+bool introductions::cannot_join(const membership& ensemble) const {
   if (self_.log.last() == 0) return false;
+  // An ensemble serves without an id until all its members have taken part, so zxids alone would let any later ensemble take it over.
+  if (self_.current_epoch != 0 && ensemble.find(self_.id()) == nullptr) return true;
+  const auto& theirs = ensemble.identity;
   // An uncommitted founding record can only be superseded by one of a later epoch.
   const auto& proposed = self_.members.logged().identity;
   if (proposed.id != 0 && epoch_of(proposed.since) >= epoch_of(theirs.since)) return true;

@@ -60,7 +60,7 @@ class introductions {
   void note_refusal(node_id, outcome, std::int64_t now_ms);
   outcome judge(const introduction&, const membership& theirs) const;
   std::optional<outcome> find_conflict(const introduction&, const membership& theirs) const;
-  bool cannot_join(const ensemble_identity& theirs) const;
+  bool cannot_join(const membership& ensemble) const;
   bool must_hear_others(const membership& theirs, std::int64_t now_ms) const;
   bool decides_alone() const;
   void warn_of_foreign(node_id from, const ensemble_identity& theirs, std::int64_t now_ms, effects&);

@@ -53,6 +53,30 @@ class WrongFiles(StyledScenario):
         ensemble.up()
         self.assert_children(ensemble, "/app", ["before"])
 
+    @unittest.skipUnless(IS_TROUPE, "it reads Troupe's server log")
+    def test_an_observer_that_has_never_started_serves_other_data_at_its_address(self):
+        ensemble = self.machines("standaloneEnabled=false\n", size=4)
+        ensemble.nodes = [4]
+        ensemble.reset_configuration()
+        ensemble.flags = ["--set=max-feature-level=1"]
+        for _ in range(3):  # Its ensemble id is to come from a later epoch than any write of the voters.
+            ensemble.start()
+            ensemble.wait_for(lambda: ensemble.mode(4), "node 4 serves")
+            ensemble.stop()
+        ensemble.flags = []
+        ensemble.up()
+        ensemble.stop()
+        ensemble.nodes, ensemble.observers = [1, 2, 3, 4], {4}
+        ensemble.reset_configuration(1, 2, 3)
+        ensemble.nodes = [1, 2, 3]
+        ensemble.start()
+        ensemble.wait_for_all()
+        self.create(ensemble, "/app/before")
+        ensemble.start(4)
+        for node in ensemble.nodes:
+            ensemble.server_log(node).wait_for("ensemble id mismatch")
+        self.assert_children(ensemble, "/app", ["before"])
+
     def test_one_server_that_lists_itself_with_the_wildcard_becomes_three(self):
         ensemble = self.styled("wildcard", "standaloneEnabled=false\n", size=1)
         ensemble.stop()
