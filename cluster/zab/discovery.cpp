@@ -181,7 +181,8 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
                      to_hex(learner.last) + ", but it had acknowledged " + to_hex(reached));
   if (phase_ != phase::collecting_ack_epochs) return start_sync(learner, now_ms, fx);
   // Whoever has a newer history must lead (ZOOKEEPER-1154). Observers' epochs do not count (ZOOKEEPER-2959).
-  if (learner.voter && !answer.repeated &&
+  // Empty nodes that have elected one of themselves may choose the epoch that a standalone node has used before.
+  if (learner.voter && (!answer.repeated || self_.current_epoch == 0) &&
       newer(answer.current_epoch, answer.last, self_.current_epoch, self_.log.last()))
     return self_.end("voter " + std::to_string(learner.id) + " has a newer history");
   check_ack_epochs(now_ms, fx);

@@ -12,7 +12,9 @@ constexpr std::size_t max_ensemble_name = 255;
 /// trusted to have all that this node has acknowledged. That also makes a mistyped id harmless, and lets a standalone
 /// node take any id when it grows.
 bool is_seeded(const directory_state& found, const storage_settings& s) {
-  return !s.decides_alone && found.is_of_another_member(s.self, s.ensemble) &&
+  // Such a node may become standalone again until it has entered an epoch with its new id.
+  const bool may_take = !s.decides_alone || (*found.borrowed_from == s.self && !*found.members);
+  return may_take && found.is_of_another_member(s.self, s.ensemble) &&
          (*found.is_copy || (found.has_log && (*found.members || !*found.origin)));
 }
 
@@ -39,7 +41,8 @@ opening_plan plan_opening(const directory_state& found, const storage_settings& 
   plan_ownership(found, s, plan);
   if (!s.heals && !plan.reason_to_repair.empty()) throw data_damage(plan.reason_to_repair);
   const auto& origin = *found.origin;
-  plan.releases_origin = s.has_only_observers && origin && origin->is_shared;
+  const bool returns_to_standalone = s.decides_alone && plan.takes_from_member;
+  plan.releases_origin = origin && (returns_to_standalone || (s.has_only_observers && origin->is_shared));
   if (s.decides_alone && origin && !plan.releases_origin && !*found.members)
     throw lone_voter_refusal(
         (found.path / origin_file).string() +

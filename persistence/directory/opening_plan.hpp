@@ -17,7 +17,7 @@ struct opening_plan {
   bool has_data = false;         ///< the node keeps it
   bool writes_identity = false;  ///< also again: that the file can be read does not say that it is on the disk
   bool takes_from_member = false;
-  bool releases_origin = false;    ///< the other directories that got this data are those of observers
+  bool releases_origin = false;    ///< no other voter has got this data
   std::string reason_to_repair{};  ///< the stores are set aside; empty: nothing is known against them
   std::vector<const char*> more_to_set_aside{};
 };

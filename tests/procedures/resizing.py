@@ -1,5 +1,7 @@
 """Servers are added and dropped by editing zoo.cfg, with reconfig off. Each scenario ends with failures that only the new voters survive."""
 
+import unittest
+
 import harness
 import zoo_servers
 from scenario import SERVER, DiskSnapshot, EditScenario
@@ -61,6 +63,29 @@ class Resizing(EditScenario):
         ensemble.reset_configuration()
         self.restart(ensemble, 3, 2, 1)
         self.assert_survives(ensemble, 3)
+
+    @unittest.skipUnless(SERVER is zoo_servers.Troupe, "two empty ZooKeeper servers are a quorum, and lose the data")
+    def test_a_standalone_server_takes_over_from_empty_servers_that_have_held_an_election(self):
+        ensemble = self.standalone_without_id(3)
+        ensemble.nodes = [1, 2, 3]
+        ensemble.lines += "initLimit=1000\n"  # Otherwise the elected server would give up by itself.
+        ensemble.reset_configuration()
+        ensemble.start(1, 2)
+        wait_for_finding("--server=" + ensemble.host(2), "no-quorum", "needs every voter")
+        ensemble.start(3)
+        self.assert_survives(ensemble, 3)
+
+    def test_a_standalone_server_returns_to_its_file_after_one_start_as_server_3(self):
+        ensemble = self.standalone_without_id(3)
+        standalone = ensemble.path(3, "zoo.cfg").read_text()
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration()
+        self.restart(ensemble, 3)
+        ensemble.stop()
+        ensemble.path(3, "zoo.cfg").write_text(standalone)
+        ensemble.nodes = [3]
+        ensemble.up()
+        self.assert_children(ensemble, "/app", ["before"])
 
     def test_the_directory_of_a_standalone_server_seeds_the_other_two(self):
         ensemble = self.standalone_without_id(1)
