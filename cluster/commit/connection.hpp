@@ -16,10 +16,11 @@
 
 namespace troupe::commit {
 
-/// A connection beyond these is closed. The gateway stops reading long before; this keeps a gateway that does not from
-/// taking all memory.
-inline constexpr std::size_t max_waiting_requests = 10'000;
-inline constexpr std::size_t max_waiting_bytes = 64u << 20;
+/// A connection with more waiting requests is closed. The gateway stops reading at 64 MiB and one frame, so this only keeps a
+/// gateway that does not from taking all memory.
+inline constexpr std::size_t max_waiting_bytes = 128u << 20;
+/// What each waiting request counts beside its own bytes.
+inline constexpr std::size_t waiting_overhead_bytes = 128;
 /// SESSIONCLOSEDREQUIRESASLAUTH: what a connection hears that had to authenticate first.
 inline constexpr auto not_authenticated = static_cast<zk::err>(-124);
 /// What a local session hears that wants to create an ephemeral znode.
@@ -51,9 +52,10 @@ struct connection {
     closing,  ///< it sent closeSession: later frames are ignored
   };
 
-  /// Whether one more request of this size may wait in the queue.
+  /// Whether one more request of this size may wait, in the queue or among the deferred frames.
   bool has_room_for(std::size_t bytes) const {
-    return queue.size() < max_waiting_requests && queue.bytes() + bytes <= max_waiting_bytes;
+    const auto count = queue.size() + deferred_frames.size();
+    return queue.bytes() + deferred_bytes + count * waiting_overhead_bytes + bytes <= max_waiting_bytes;
   }
 
   /// Whether a lack of disk space or memory is reported as an error. ClickHouse would give up its session with the connection.

@@ -103,5 +103,23 @@ class FullPort(Flooded):
         self.assertEqual({flooder.receive()[2] for _ in range(500)}, {0})
 
 
+class LateReader(Flooded):
+    settings = LONG_TIMEOUTS
+
+    def test_20000_pipelined_writes_are_answered_although_the_client_reads_nothing_meanwhile(self):
+        leader = self.ensemble.wait_for_all()
+        followers = self.ensemble.followers()
+        client = self.connect(leader)
+        client.request(CREATE, create_body("/large", bytes(1_000_000)))
+        self.pause(followers)
+        unread = client.send_request(GET_DATA, path_and_watch("/large"))
+        client.send(frames(20_000, SET_DATA, set_body("/", b"x")))
+        self.ensemble.wait_for_metric(leader, "outstanding_requests", at_least=15_000)
+        for node in followers:
+            self.ensemble.resume(node)
+        self.assertEqual(client.reply(unread)[0], 0)
+        self.assertEqual({client.reply(1)[0] for _ in range(20_000)}, {0})
+
+
 if __name__ == "__main__":
     harness.main()

@@ -3,6 +3,8 @@
 #include <memory>
 #include <string>
 
+#include "base/hex.hpp"
+
 namespace troupe::commit {
 
 std::vector<std::pair<conn_id, session_id>> connection_table::sessions() const {
@@ -43,6 +45,11 @@ void connection_table::send_frame(connection& client, std::string_view frame, af
 void connection_table::close(connection& client, effects& fx) {
   push_plain(fx.stream, stream_item::kind::close, client.id);
   erase(client);
+}
+
+void connection_table::close_for(std::string_view reason, connection& client, effects& fx) {
+  fx.log.push_back("closed the connection of session " + to_hex(client.session) + ": " + std::string(reason));
+  close(client, fx);
 }
 
 void connection_table::close_all(effects& fx) {

@@ -64,6 +64,14 @@ class connection_table {
   void send_frame(connection&, std::string_view frame, after_reply, effects&);
 
   void close(connection&, effects&);
+  /// Closes the connection, and logs the reason and the remedy.
+  void close_for(std::string_view reason, connection&, effects&);
+  /// Closes the connection and returns false if no request of this size may wait any more.
+  bool require_room(connection& client, std::size_t bytes, effects& fx) {
+    if (client.has_room_for(bytes)) return true;
+    close_for("its waiting requests and replies exceed 128 MiB; send fewer requests at once", client, fx);
+    return false;
+  }
   void close_all(effects&);
   /// The gateway has lost the connection.
   void on_closed(conn_id, effects&);

@@ -23,7 +23,7 @@ bool decode_question(std::string_view body, question& to) {
 }  // namespace
 
 void actor_questions::ask(connection& client, std::int32_t xid, std::string_view body, effects& fx) {
-  if (client.queue.size() >= max_waiting_requests) return connections_.close(client, fx);
+  if (!connections_.require_room(client, 0, fx)) return;
   question asked;
   const bool well_formed = decode_question(body, asked);
   if (service_.current_role == role::following && std::ranges::count(settings_.leader_only_actors, asked.actor) != 0) {

@@ -7,7 +7,7 @@ namespace troupe::commit {
 
 void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op op, std::string_view body,
                                     effects& fx) {
-  if (!client.has_room_for(body.size())) return connections_.close(client, fx);
+  if (!connections_.require_room(client, body.size(), fx)) return;
   const auto work = static_cast<std::uint32_t>(reads_.estimate_work(op, body));
   client.queued_read_work += work;
   waiting read{waiting::kind::local, op, xid, std::string(body), false, client.creds, {}, work};
@@ -19,7 +19,7 @@ void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op
 
 void reply_sequencer::reject(connection& client, std::int32_t xid, zxid_t zxid, zk::err error, effects& fx) {
   if (client.queue.empty()) return connections_.send_status(client, xid, zxid, error, after_reply::keep_open, fx);
-  if (client.queue.size() >= max_waiting_requests) return connections_.close(client, fx);
+  if (!connections_.require_room(client, 0, fx)) return;
   std::string frame;
   append_frame(frame, [&](jute::writer& out) { write_reply_header(out, xid, zxid, error); });
   client.queue.push({waiting::kind::answered, {}, xid, std::move(frame)});
@@ -31,7 +31,7 @@ void reply_sequencer::hold_reply(connection& client, std::uint64_t number, std::
   if (!request) throw std::logic_error("commit: request " + std::to_string(number) + " was answered twice");
   client.queue.set_bytes(*request, std::move(frame));
   request->what = then == after_reply::close ? waiting::kind::last_answer : waiting::kind::answered;
-  if (client.queue.bytes() > max_waiting_bytes) connections_.close(client, fx);
+  connections_.require_room(client, 0, fx);
 }
 
 void reply_sequencer::complete_silently(connection& client, std::uint64_t number, effects& fx) {

@@ -17,7 +17,6 @@ namespace {
 constexpr std::uint64_t turns_per_step = 16;
 /// The reads that wait behind the writes of one connection may take this fraction of a step.
 constexpr std::uint64_t queued_reads_divisor = 4;
-constexpr std::size_t deferred_frame_overhead_bytes = 64;
 
 bool is_ping_request(std::string_view frame) {
   jute::reader in(frame);
@@ -186,13 +185,8 @@ void request_router::on_write(connection& client, waiting&& request, std::string
 }
 
 void request_router::defer(connection& client, std::string_view frame, effects& fx) {
+  if (!connections_.require_room(client, frame.size(), fx)) return;
   client.deferred_bytes += frame.size();
-  const auto count = client.deferred_frames.size();
-  // One frame of an actor client may have any number of requests, so only their size limits those that wait for a turn.
-  const bool waits_for_leader = service_.awaits_leader || client.phase == connection::state::connecting;
-  if ((waits_for_leader && count >= max_waiting_requests) ||
-      client.deferred_bytes + count * deferred_frame_overhead_bytes > max_waiting_bytes)
-    return connections_.close(client, fx);
   client.deferred_frames.push_back({std::string(frame), arrival_now()});
   if (client.is_throttled) return to_.tenants.count_delay(client, frame);
   if (!is_blocked(client)) connections_.schedule(client);

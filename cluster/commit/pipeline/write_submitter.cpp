@@ -7,10 +7,7 @@
 namespace troupe::commit {
 
 bool write_submitter::submit(connection& client, waiting&& request, std::string_view body, effects& fx) {
-  if (!client.has_room_for(request.bytes.size() + body.size())) {
-    connections_.close(client, fx);
-    return false;
-  }
+  if (!connections_.require_room(client, request.bytes.size() + body.size(), fx)) return false;
   const auto op = request.op;
   const auto xid = request.xid;
   request.creds = client.creds;

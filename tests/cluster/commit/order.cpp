@@ -263,23 +263,28 @@ TEST_CASE_FIXTURE(order_fixture, "a transaction that this leader did not prepare
   CHECK_THROWS_AS(e.at(1).on_committed({{make_zxid(1, 9), fx.proposals[0].txn}}, fx), std::logic_error);
 }
 
-TEST_CASE_FIXTURE(order_fixture, "a connection with more waiting requests than the bound is closed") {
-  c.send(op::create, create_body("/a"));
-  for (std::size_t i = 1; i < commit::max_waiting_requests; ++i) c.send(op::exists, path_watch("/a"));
-  CHECK_FALSE(c.ended());
-  c.send(op::exists, path_watch("/a"));
-  CHECK(c.ended());
+TEST_CASE_FIXTURE(order_fixture, "a connection may have 20,000 writes waiting") {
+  constexpr int writes = 20'000;
+  for (int i = 0; i < writes; ++i) c.send(op::set_data, set_body("/", "x"));
   e.commit();
-  CHECK(e.db().find("/a"));
+  int replies = 0;
+  while (const auto reply = c.take()) replies += reply->error() == err::ok ? 1 : 0;
+  CHECK(replies == writes);
 }
 
-TEST_CASE("a connection with more requests behind its ConnectRequest than the bound is closed") {
+TEST_CASE("a connection whose waiting requests exceed the limit in bytes is closed, and the log says why") {
+  constexpr std::size_t requests = 128;
+  constexpr std::size_t headers_bytes = 64;
   ensemble e;
   client c(e);
-  c.ask_session();
-  for (std::size_t i = 0; i < commit::max_waiting_requests; ++i) c.send(op::exists, path_watch("/a"));
+  SUBCASE("behind its ConnectRequest") { c.ask_session(); }
+  SUBCASE("behind a write") { c.connect().send(op::create, create_body("/a")); }
+  const auto bytes = commit::max_waiting_bytes / requests - commit::waiting_overhead_bytes - headers_bytes;
+  const auto request = path_watch("/" + std::string(bytes, 'a'));
+  for (std::size_t i = 0; i < requests; ++i) c.send(op::exists, request);
   CHECK_FALSE(c.ended());
-  c.send(op::exists, path_watch("/a"));
+  c.send(op::exists, request);
   CHECK(c.ended());
-  e.commit();
+  REQUIRE(e.warnings.size() == 1);
+  CHECK(e.warnings.front().find("exceed 128 MiB") != std::string::npos);
 }
