@@ -93,7 +93,8 @@ struct commit_processor::impl {
       preparer.budget,
       {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants, memory}};
   refused_writes refused{config, clock, state, connections, pending, writes};
-  write_completer completer{state, connections, pending, audit, opener, replies, router, barrier, refused};
+  write_completer completer{state,   connections, pending, audit,   opener,
+                            replies, router,      barrier, refused, preparer.budget};
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
@@ -122,12 +123,13 @@ bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.i
 
 bool commit_processor::wants_turn() const {
   return is_budget_spent() || impl_->connections.any_scheduled() || impl_->barrier.is_round_due() ||
-         impl_->tenants.is_round_due() || impl_->memory.is_turn_due();
+         impl_->tenants.is_round_due() || impl_->memory.is_turn_due() || impl_->completer.is_outcome_due();
 }
 
 void commit_processor::resume(std::int64_t now_ms, effects& fx) {
   auto& parts = *impl_;
   parts.clock.set_wall_ms(now_ms);
+  parts.completer.release_outcomes(fx);
   // Any of the tasks can spend the whole budget, so each is first in turn.
   constexpr std::size_t tasks = 3;
   parts.first_task = (parts.first_task + 1) % tasks;
@@ -286,6 +288,7 @@ std::size_t commit_processor::unsent_reply_bytes() const { return impl_->ledger.
 
 std::size_t commit_processor::on_committed(const log_records& records, effects& fx, std::size_t first) {
   auto& parts = *impl_;
+  parts.completer.release_outcomes(fx);  // The reads behind them must not see these transactions.
   auto applied = first;
   for (; applied < records.size() && !is_budget_spent(); ++applied) {
     const auto& record = records[applied];

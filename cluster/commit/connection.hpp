@@ -94,6 +94,7 @@ struct connection {
   bool is_scheduled = false;           ///< it waits for a turn to go on with its deferred frames
   bool is_throttled = false;           ///< the throttle decides when each of its deferred frames is routed
   std::uint64_t queued_read_work = 0;  ///< estimated, of the reads that wait in `queue` behind a write
+  std::uint64_t read_work_behind_last_write = 0;
   /// Numbers in `queue`: one past the last `ask`, and one past the last read that was queued behind an `ask`.
   std::uint64_t end_of_questions = 0;
   std::uint64_t end_of_reads_behind_questions = 0;

@@ -65,6 +65,8 @@ class reply_ledger {
   bool knows_pool() const { return limit_bytes_ != SIZE_MAX; }
   std::size_t bytes() const { return bytes_; }
   bool has_room() const { return bytes_ + state_bytes_ < limit_bytes_; }
+  /// The replies exceed their share by more than the one that may overshoot.
+  bool is_overdrawn() const { return bytes_ / 2 > std::max(limit_bytes_, max_reply_bytes(0)); }
   bool has_window(const reply_account& account) const { return account.unsent() < sizes_.window_bytes; }
   bool fits_reserve(const reply_account& account, std::optional<std::size_t> bytes) const {
     return bytes && account.unsent() + *bytes <= sizes_.reserve_bytes;

@@ -23,14 +23,14 @@ class memory_wait {
     in.i32();  // xid
     const auto op = static_cast<zk::op>(in.i32());
     const auto body = in.rest();
-    const bool is_open_ended = reads_.has_open_ended_reply(client, op, body);
     // A read behind a write cannot wait any more, so it reserves its reply. Without a size, it waits here for the write.
-    if (is_open_ended && !client.queue.empty()) return true;
-    if (has_room || (!is_open_ended && !has_measurable_reply(op))) return false;
-    if (!client.queue.empty()) return true;  // The size is exact only after the write.
-    client.awaited_bytes =
-        is_open_ended ? reads_.measure_small_reply(client, op, body) : reads_.estimate_reply_bytes(client, op, body);
+    const bool is_behind_write = !client.queue.empty();
+    if (is_behind_write && reads_.may_run_only_once(client, op, body)) return true;
+    if (has_room || !reads_.may_have_large_reply(client, op, body)) return false;
+    if (is_behind_write && !ledger_.fits_reserve(client.replies, 0)) return true;
+    client.awaited_bytes = reads_.estimate_reply_bytes(client, op, body, flow::pool_sizes{}.reserve_bytes);
     if (ledger_.fits_reserve(client.replies, client.awaited_bytes)) return false;
+    if (is_behind_write) return true;  // The size is exact only after the write.
     set_waiting(client, true, fx);
     join_line(client);
     return true;

@@ -8,10 +8,10 @@ namespace troupe::commit {
 void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op op, std::string_view body,
                                     effects& fx) {
   if (!connections_.require_room(client, body.size(), fx)) return;
-  const auto work = static_cast<std::uint32_t>(reads_.estimate_work(op, body));
-  client.queued_read_work += work;
-  waiting read{waiting::kind::local, op, xid, std::string(body), false, client.creds, {}, work};
+  waiting read{waiting::kind::local, op, xid, std::string(body), false, client.creds};
   reads_.reserve_reply(client, read);
+  client.queued_read_work += read.work;
+  client.read_work_behind_last_write += read.work;
   client.queue.push(std::move(read));
   if (client.queue.front_number() < client.end_of_questions)
     client.end_of_reads_behind_questions = client.queue.front_number() + client.queue.size();
@@ -47,9 +47,8 @@ void reply_sequencer::drain(connection& client, effects& fx) {
     client.queue.pop_moved(request.bytes.size());
     if (request.what == waiting::kind::local) {
       client.queued_read_work -= request.work;
-      reads_.cancel_reservation(client, request);
       if (!client.deferred_frames.empty()) connections_.schedule(client);
-      if (!reads_.answer(client, request.creds, request.xid, request.op, request.bytes, fx)) return;
+      if (!reads_.answer_reserved(client, request, fx)) return;
     } else if (!request.bytes.empty()) {
       const auto then = request.what == waiting::kind::last_answer ? after_reply::close : after_reply::keep_open;
       connections_.send_frame(client, request.bytes, then, fx);

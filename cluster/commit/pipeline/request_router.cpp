@@ -1,5 +1,6 @@
 #include "cluster/commit/pipeline/request_router.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -15,8 +16,10 @@ namespace {
 
 /// So many connections get a turn in one step, if their requests are small enough.
 constexpr std::uint64_t turns_per_step = 16;
-/// The reads that wait behind the writes of one connection may take this fraction of a step.
+/// The reads that wait behind one write may take this fraction of a step, because they are answered in the step that applies it.
 constexpr std::uint64_t queued_reads_divisor = 4;
+/// Those behind all writes of one connection may take so many steps, because later transactions wait for them.
+constexpr std::uint64_t queued_reads_steps = 2;
 
 bool is_ping_request(std::string_view frame) {
   jute::reader in(frame);
@@ -50,11 +53,20 @@ bool would_overtake_refused_write(const connection& client, std::string_view fra
   return op != zk::op::ping && op != zk::op::close_session;
 }
 
+bool would_exceed_step(const connection& client, std::string_view frame, const work_budget& budget) {
+  const auto work = std::min(client.read_work_behind_last_write, client.queued_read_work);
+  if (work <= budget.units() / queued_reads_divisor) return false;
+  jute::reader in(frame);
+  in.i32();  // xid
+  const auto op = static_cast<zk::op>(in.i32());
+  return !is_for_leader(about(op).by) || is_call(client, op, in.rest());
+}
+
 }  // namespace
 
 bool request_router::is_blocked(const connection& client) const {
   return service_.awaits_leader || client.phase == connection::state::connecting || client.awaits_kerberos ||
-         client.is_held || client.awaits_memory || client.queued_read_work > budget_.units() / queued_reads_divisor;
+         client.is_held || client.awaits_memory || client.queued_read_work / queued_reads_steps > budget_.units();
 }
 
 bool request_router::is_linearizable_read(const connection& client, zk::op op, std::string_view body) const {
@@ -76,6 +88,7 @@ bool request_router::hold_read(connection& client, std::string_view frame, frame
   if (client.phase == connection::state::fresh) return hold_connect_request(client, frame);
   // The reply to the earlier request schedules the connection.
   if (would_overtake_read(client, frame) || would_overtake_refused_write(client, frame)) return true;
+  if (would_exceed_step(client, frame, budget_)) return true;
   // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
   const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
   if (!may_await_proposal && !to_.barrier.applies_to(client)) return false;

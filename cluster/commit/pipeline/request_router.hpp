@@ -63,7 +63,7 @@ class request_router {
   bool is_blocked(const connection&) const;
   frame_arrival arrival_now() const { return {to_.barrier.next_round(), to_.proposals.last_proposed()}; }
   /// Holds the connection and returns true if the frame is a read or a ConnectRequest that has to wait for a fresher tree.
-  /// Also returns true for a write that has to wait for a read behind an `ask`.
+  /// Also returns true for a write that has to wait for a read behind an `ask`, and for one read too many behind a write.
   bool hold_read(connection&, std::string_view frame, frame_arrival);
   bool hold_connect_request(connection&, std::string_view frame);
   bool is_linearizable_read(const connection&, zk::op, std::string_view body) const;

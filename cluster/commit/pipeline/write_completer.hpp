@@ -19,7 +19,7 @@ class write_completer {
  public:
   write_completer(const replica& state, connection_table& connections, pending_requests& pending,
                   const audit_recorder& audit, session_opener& opener, reply_sequencer& replies, request_router& router,
-                  read_barrier& barrier, refused_writes& refused)
+                  read_barrier& barrier, refused_writes& refused, const work_budget& budget)
       : replica_(state),
         connections_(connections),
         pending_(pending),
@@ -28,17 +28,19 @@ class write_completer {
         replies_(replies),
         router_(router),
         barrier_(barrier),
-        refused_(refused) {}
+        refused_(refused),
+        budget_(budget) {}
 
   void before_apply(std::uint64_t id, effects& fx) { refused_.before_apply(id, fx); }
   /// The replica has just applied the transaction of request `id`. `result`: the reply of a request type.
   void on_applied(std::uint64_t id, std::string_view result, effects&);
   void on_outcomes(std::vector<reply_only>, effects&);
   /// Answers the outcomes whose `after` is applied by now. An earlier answer could show a client a state that its node
-  /// does not have yet.
+  /// does not have yet. Each releases the reads behind it, so the budget may leave some for the next step.
   void release_outcomes(effects& fx) {
-    while (!outcomes_.empty() && outcomes_.front().after <= replica_.zxid()) release_first_outcome(fx);
+    while (is_outcome_due() && !budget_.is_spent()) release_first_outcome(fx);
   }
+  bool is_outcome_due() const { return !outcomes_.empty() && outcomes_.front().after <= replica_.zxid(); }
   void drop_outcomes() { outcomes_.clear(); }
 
  private:
@@ -55,6 +57,7 @@ class write_completer {
   request_router& router_;
   read_barrier& barrier_;
   refused_writes& refused_;
+  const work_budget& budget_;
   std::deque<reply_only> outcomes_;
 };
 

@@ -14,6 +14,7 @@ bool write_submitter::submit(connection& client, waiting&& request, std::string_
   request.request = body;
   if (op == zk::op::close_session) client.phase = connection::state::closing;
   client.largest_write_bytes = std::max(body.size(), client.queue.empty() ? 0 : client.largest_write_bytes);
+  client.read_work_behind_last_write = 0;
   const auto id = pending_.add(client.id, client.queue.push(std::move(request)));
   const auto session = client.has_local_session ? session_id{0} : client.session;  // the leader knows no local session
   send_to_leader({settings_.self, id, session, op, body, *client.creds}, xid, client.creds, fx);

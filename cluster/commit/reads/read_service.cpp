@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "base/hex.hpp"
 #include "base/work.hpp"
 #include "cluster/commit/call_context.hpp"
 #include "cluster/commit/operation_table.hpp"
@@ -13,6 +12,22 @@
 #include "cluster/extension/form.hpp"
 
 namespace troupe::commit {
+
+namespace {
+
+/// Whether the reply may be large, and the tree tells its size in advance.
+bool has_measurable_reply(zk::op op) {
+  return op == zk::op::get_data || op == zk::op::get_children || op == zk::op::get_children2 || op == zk::op::get_acl;
+}
+
+/// Takes the opcode as the client has sent it.
+std::optional<call_request> call_in(const connection& client, zk::op op, std::string_view body) {
+  if (op == zk::op::create_container) op = zk::op::create2;  // as in the router
+  if (!is_call(client, op, body)) return std::nullopt;
+  return decode_call(op, body);
+}
+
+}  // namespace
 
 void read_service::fit_to_free_memory(std::size_t free_bytes) {
   reply_limit_bytes_ = flow::max_reply_bytes(free_bytes);
@@ -24,58 +39,75 @@ bool read_service::is_read_only(const call_request& call) const {
   return type && type->about.read_only;
 }
 
-std::uint64_t read_service::estimate_work(zk::op op, std::string_view body) const {
-  constexpr std::uint64_t of_any_read = 4;
-  if (op == zk::op::get_children || op == zk::op::get_children2) {
-    const auto* parent = replica_.db().find(jute::reader(body).ustring());
-    return of_any_read + (parent ? replica_.db().child_count(*parent) / 2 : 0);
-  }
-  return of_any_read + body.size() / 16;
+bool read_service::may_run_only_once(const connection& client, zk::op op, std::string_view body) const {
+  if (op == zk::op::subscribe) return true;
+  const auto call = call_in(client, op, body);
+  return call && is_read_only(*call) && !types_->known.find(call->name, call->version, call->form)->ours;
 }
 
 bool read_service::has_open_ended_reply(const connection& client, zk::op op, std::string_view body) const {
   if (op == zk::op::filtered_list || op == zk::op::list_with_stat_and_data || op == zk::op::list_recursive) return true;
   if (op == zk::op::get_ephemerals || op == zk::op::multi_read || op == zk::op::subscribe) return true;
-  if (op == zk::op::create_container) op = zk::op::create2;  // as in the router
-  return is_call(client, op, body) && is_read_only(decode_call(op, body));
+  const auto call = call_in(client, op, body);
+  return call && is_read_only(*call);
 }
 
-std::optional<std::size_t> read_service::measure_small_reply(const connection& client, zk::op op,
-                                                             std::string_view body) {
-  if (about(op).by != service::read || is_call(client, op, body)) return std::nullopt;
+bool read_service::may_have_large_reply(const connection& client, zk::op op, std::string_view body) const {
+  return has_measurable_reply(op) || has_open_ended_reply(client, op, body);
+}
+
+std::optional<std::size_t> read_service::answer_on_trial(const connection& client, zk::op op, std::string_view body,
+                                                         std::size_t limit_bytes) {
+  if (may_run_only_once(client, op, body)) return std::nullopt;
+  stream_batch trial;
+  if (about(op).by != service::read) {
+    answer_call(client, *client.creds, 0, op == zk::op::create_container ? zk::op::create2 : op, body, trial);
+    return trial.bytes.size();
+  }
   std::vector<std::string> refusals;
   reader_of_znodes reader{client.id, *client.creds, client.session, replica_.configured_members()};
-  reader.list_limit_bytes = flow::pool_sizes{}.reserve_bytes;
-  reader.multi_read_limit_bytes = reader.list_limit_bytes;
+  reader.list_limit_bytes = limit_bytes;
+  reader.multi_read_limit_bytes = limit_bytes;
   reader.warnings = &refusals;
   reader.is_clickhouse = client.is_clickhouse;
   if (settings_.clickhouse_keeper) reader.keeper = &keeper_.at_level(replica_.db().level());
-  stream_batch trial;
   answer_read(replica_.db(), reader, 0, op, body, trial);
   if (!refusals.empty() || error_in_reply(trial.bytes) == zk::err::quota_exceeded) return std::nullopt;
   return trial.bytes.size();
 }
 
-std::size_t read_service::estimate_reply_bytes(const connection& client, zk::op op, std::string_view body) const {
+std::size_t read_service::measure_reply(zk::op op, std::string_view body) const {
   constexpr std::size_t header_and_stat_bytes = 88;
-  const bool lists = op == zk::op::get_children || op == zk::op::get_children2;
-  if (!has_measurable_reply(op)) return header_and_stat_bytes;
-  // The writes before the read may create or enlarge the znode.
-  const auto bytes = header_and_stat_bytes + (client.queue.empty() ? 0 : client.largest_write_bytes);
   const auto& db = replica_.db();
-  const auto* node = db.find(jute::reader(body).ustring());
-  if (!node) return bytes;
-  if (op == zk::op::get_data) return bytes + db.data_of(*node).size();
-  if (lists) return bytes + bytes_of_children(db, *node);
+  const auto* node = has_measurable_reply(op) ? db.find(jute::reader(body).ustring()) : nullptr;
+  if (!node) return header_and_stat_bytes;
+  if (op == zk::op::get_data) return header_and_stat_bytes + db.data_of(*node).size();
+  if (op != zk::op::get_acl) return header_and_stat_bytes + bytes_of_children(db, *node);
   std::string encoded;
   jute::writer out(encoded);
   if (const auto& acl = db.acl_of(*node)) zk::write(out, static_cast<const zk::acl_list&>(*acl));
   count_work(work_of_bytes(encoded.size()));
-  return bytes + encoded.size();
+  return header_and_stat_bytes + encoded.size();
+}
+
+std::optional<std::size_t> read_service::estimate_reply_bytes(const connection& client, zk::op op,
+                                                              std::string_view body, std::size_t trial_bytes) {
+  const bool is_open_ended = has_open_ended_reply(client, op, body);
+  auto bytes = is_open_ended ? answer_on_trial(client, op, body, trial_bytes) : measure_reply(op, body);
+  // The writes before the read may create or enlarge a znode.
+  if (bytes && (is_open_ended || has_measurable_reply(op)) && !client.queue.empty())
+    *bytes += client.largest_write_bytes;
+  return bytes;
 }
 
 void read_service::reserve_reply(connection& client, waiting& read) {
-  const auto bytes = std::min(estimate_reply_bytes(client, read.op, read.bytes), settings_.max_step_bytes);
+  constexpr std::uint64_t work_of_any_read = 3;
+  const auto work_before = work_done();
+  const auto estimate = estimate_reply_bytes(client, read.op, read.bytes, flow::pool_sizes{}.window_bytes);
+  const auto largest_bytes = std::min(max_multi_read_bytes, reply_limit_bytes_);
+  const auto bytes = std::min(estimate.value_or(largest_bytes), settings_.max_step_bytes);
+  // The answer will look at the same znodes as the estimate.
+  read.work = static_cast<std::uint32_t>(work_of_any_read + work_done() - work_before + read.bytes.size() / 16);
   read.expected_bytes = static_cast<std::uint32_t>(bytes);
   ledger_.set_expected(client.replies, client.replies.expected_bytes + bytes);
   auto& accounts = meters_.accounts;
@@ -86,9 +118,21 @@ void read_service::reserve_reply(connection& client, waiting& read) {
   read.reserved_bytes = read.expected_bytes;
 }
 
-void read_service::cancel_reservation(connection& client, const waiting& read) {
+bool read_service::answer_reserved(connection& client, const waiting& read, effects& fx) {
   ledger_.set_expected(client.replies, client.replies.expected_bytes - read.expected_bytes);
   if (read.reserved_bytes != 0) meters_.accounts.refund(client, read.op, read.bytes, read.reserved_bytes);
+  // Open-ended replies are not shared, so a znode that has grown meanwhile would be copied for each read that waits.
+  if (ledger_.is_overdrawn() && has_open_ended_reply(client, read.op, read.bytes)) {
+    const auto allowed_bytes = read.expected_bytes + flow::pool_sizes{}.reserve_bytes;
+    if (answer_on_trial(client, read.op, read.bytes, allowed_bytes).value_or(SIZE_MAX) > allowed_bytes) {
+      connections_.close_for(
+          "a reply has grown while its read waited behind a write, and the memory for clients is used up; send fewer "
+          "reads at once, or raise `memory`",
+          client, fx);
+      return false;
+    }
+  }
+  return answer(client, read.creds, read.xid, read.op, read.bytes, fx);
 }
 
 std::size_t read_service::finish_reply(connection& client, std::size_t begin, flow::body_ref body,
@@ -116,9 +160,7 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     return false;
   }
   if (fx.stream.bytes.size() > settings_.max_step_bytes) {
-    fx.log.emplace_back(
-        "closed a client's connection: too many large replies wait behind one write; send fewer reads at once");
-    connections_.close(client, fx);
+    connections_.close_for("too many large replies wait behind one write; send fewer reads at once", client, fx);
     return false;
   }
   const auto reply_begin = fx.stream.bytes.size();
@@ -148,10 +190,10 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
       fx.stream.items.resize(items);
       fx.stream.bytes.resize(reply_begin);
       fx.log.resize(warnings);
-      fx.log.push_back("closed the connection of session " + to_hex(client.session) +
-                       ": the reply to its multiRead exceeds " + std::to_string(reader.multi_read_limit_bytes >> 20) +
-                       " MiB, the limit at the present free memory; read fewer znodes at once");
-      connections_.close(client, fx);
+      connections_.close_for("the reply to its multiRead exceeds " +
+                                 std::to_string(reader.multi_read_limit_bytes >> 20) +
+                                 " MiB, the limit at the present free memory; read fewer znodes at once",
+                             client, fx);
       return false;
     }
   } else {

@@ -20,11 +20,6 @@ inline bool is_call(const connection& client, zk::op op, std::string_view body) 
   return (op == zk::op::call && on_actor_port(client.id)) || calls(op, body);
 }
 
-/// Whether the reply may be large, and the tree tells its size in advance.
-inline bool has_measurable_reply(zk::op op) {
-  return op == zk::op::get_data || op == zk::op::get_children || op == zk::op::get_children2 || op == zk::op::get_acl;
-}
-
 class read_service {
  public:
   /// `types`: null if there are no request types.
@@ -45,22 +40,25 @@ class read_service {
 
   void fit_to_free_memory(std::size_t free_bytes);
   bool is_read_only(const call_request&) const;
-  /// What `answer` will cost (base/work.hpp).
-  std::uint64_t estimate_work(zk::op, std::string_view body) const;
-  /// Whether the request is a read of which only the answer can tell the size.
-  bool has_open_ended_reply(const connection&, zk::op, std::string_view body) const;
-  /// Answers such a read on trial. Nothing if the reply is large, or for a call or subscription, which must not run twice.
-  std::optional<std::size_t> measure_small_reply(const connection&, zk::op, std::string_view body);
-  std::size_t estimate_reply_bytes(const connection&, zk::op, std::string_view body) const;
+  /// Whether the request is a subscription or a read-only call of a plug-in. The size of these replies cannot be tried out.
+  bool may_run_only_once(const connection&, zk::op, std::string_view body) const;
+  bool may_have_large_reply(const connection&, zk::op, std::string_view body) const;
+  /// Nothing if only the answer can tell the size, and that exceeds `trial_bytes` or may run only once.
+  std::optional<std::size_t> estimate_reply_bytes(const connection&, zk::op, std::string_view body,
+                                                  std::size_t trial_bytes);
   /// A read behind a write is answered when that write is applied, whatever the pool and the rates allow by then. So both are
-  /// charged for the expected reply in advance.
+  /// charged for the expected reply in advance. Also estimates the work of the read.
   void reserve_reply(connection&, waiting& read);
-  /// Call it before `answer`, which charges the real size.
-  void cancel_reservation(connection&, const waiting& read);
+  /// Like `answer`, for such a read.
+  bool answer_reserved(connection&, const waiting& read, effects&);
   /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
   bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
 
  private:
+  /// Whether the request is a read of which only the answer can tell the size.
+  bool has_open_ended_reply(const connection&, zk::op, std::string_view body) const;
+  std::optional<std::size_t> answer_on_trial(const connection&, zk::op, std::string_view body, std::size_t limit_bytes);
+  std::size_t measure_reply(zk::op, std::string_view body) const;
   /// Makes a shared body of the last reply if that is large, and counts the reply. Returns its size.
   std::size_t finish_reply(connection&, std::size_t begin, flow::body_ref, stream_batch&);
   void answer_call(const connection&, const tree::credentials&, std::int32_t xid, zk::op, std::string_view body,
