@@ -254,11 +254,11 @@ table<node_config> make_node_keys() {
        .formerly("link-timeout"),
 
       // ---- storage
-      {"snapshot-distance", &c::snapshot_distance, integer{1, trillion}, 500'000,
+      {"snapshot-distance", &c::snapshot_distance, integer{1, trillion}, 5'000'000,
        "Maximum number of transactions between checkpoints."},
-      {"snapshot-distance-bytes", &c::snapshot_distance_bytes, byte_size{1, pib}, 64 * mib,
-       "Amount of transaction log after which a checkpoint is written, even if `snapshot-distance` has not been reached. "
-       "A checkpoint is also written whenever the tree has grown by 2 MiB or shrunk by 8 MiB, and earlier if it is cheap or memory requires it."},
+      {"snapshot-distance-bytes", &c::snapshot_distance_bytes, byte_size{1, pib}, gib,
+       "Maximum amount of transaction log between [checkpoints](resources.md#checkpoints). "
+       "A lower value shortens the restart of a large tree, and causes more disk writes."},
       {"log-retain", &c::log_retain, integer{0, trillion}, 100'000,
        "Number of transactions before the checkpoint that are retained for lagging nodes."},
       {"log-retain-bytes", &c::log_retain_bytes, byte_size{0, pib}, gib,

@@ -104,8 +104,9 @@ void checkpointer::set_lacks_space(bool lacks_space) {
   to_.log_writer.send(msg::checkpoint_space{lacks_space});
   if (!lacks_space) return spdlog::info("the checkpoint no longer waits for disk space");
   spdlog::error(
-      "the checkpoint waits for disk space, and the transaction log grows meanwhile: the changes do not fit into "
-      "`memory`, so they need a second file. Keep twice the checkpoint's {} MiB plus 64 MiB free, or increase `memory`",
+      "the checkpoint waits for disk space, and the transaction log grows meanwhile: its changes need a second file, "
+      "or "
+      "new pages in the first. Keep twice the checkpoint's {} MiB plus 64 MiB free",
       state_->size_bytes() >> 20);
 }
 

@@ -201,7 +201,7 @@ void commit_actor::take_turn() {
   processor_.resume(env_.wall_ms(), effects_);
   run_inputs();
   dispatch();
-  if (spool_ || dense_.has_begun()) checkpoint_if_due();
+  if (spool_ || collector_.has_begun()) checkpoint_if_due();
 }
 
 // ---- requests
@@ -293,7 +293,7 @@ bool commit_actor::apply(zab::local_op& op) {
 void commit_actor::release_tree() {
   is_tree_released_ = true;
   spool_.reset();
-  dense_.reset();
+  collector_.reset();
   processor_.on_database(std::make_unique<tree::database>(), effects_);
   processor_.on_role(commit::role::looking, effects_, epoch_, false);  // This ends read-only mode.
   stats_.read_only = false;
@@ -303,7 +303,7 @@ void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
   is_tree_released_ = false;
   processor_.on_database(std::move(database), effects_);
   checkpoints_.replaced();
-  dense_.reset();
+  collector_.reset();
   checkpoint_parts_.reset();
   spool_.reset();
   effects_.sessions.clear();
@@ -454,17 +454,22 @@ void commit_actor::checkpoint_if_due() {
   if (is_tree_released_) return;
   auto& db = processor_.database();
   const auto log_bytes = checkpoints_.log_bytes();
-  const auto dense_bytes = dense_.estimate(db, checkpoint_parts_);
-  if (!checkpoints_.begins(db.delta_size(), db.data_size(), dense_bytes)) return;
+  const auto tree_bytes = db.memory_bytes();
+  const auto part_bytes = checkpoint_parts_.bytes(tree_bytes);
+  const bool collects = db.delta_size() >= settings_.checkpoints.entries && !checkpoint_parts_.has_begun() &&
+                        !checkpoint_parts_.is_memory_short();
+  if (collects && space_checks_.is_due(env_.monotonic_ms())) free_disk_bytes_ = env_.free_bytes();
+  // Waiting ends while the disk still has room for a second file, which may be twice as large as the tree.
+  const bool has_room = collects && free_disk_bytes_ >= 3 * tree_bytes + 2 * settings_.min_free_bytes;
+  if (!checkpoints_.begins(db.delta_size(), tree_bytes, has_room ? part_bytes / 4 * 3 : 0)) return;
   if (checkpoint_parts_.has_begun()) spool_if_outrun();
-  const auto part_bytes = checkpoint_parts_.bytes(db.memory_bytes());
   std::optional<tree::state_changes> changes;
   if (spool_)
     changes = spool_->fill(db);
-  else if (dense_bytes != 0 || dense_.has_begun())
-    changes = dense_.collect(db);
+  else if (collects || collector_.has_begun())
+    changes = collector_.collect(db, part_bytes);
   else
-    changes = db.take_changes(part_bytes, settings_.page_bytes);
+    changes = db.take_changes(part_bytes, settings_.checkpoints.page_bytes);
   if (!changes) {
     checkpoints_.continues();
     checkpoints_.written();
@@ -473,10 +478,7 @@ void commit_actor::checkpoint_if_due() {
   const bool partial = changes->partial();
   // The log writer passes it on once the log on disk has caught up with the tree.
   to_.log_writer.send(msg::checkpoint{std::move(*changes), std::exchange(spool_, nullptr)});
-  if (!partial) {
-    dense_.reset();
-    return checkpoint_parts_.reset();
-  }
+  if (!partial) return checkpoint_parts_.reset();
   checkpoints_.continues();
   checkpoint_parts_.on_partial(part_bytes, log_bytes);
 }
@@ -484,7 +486,7 @@ void commit_actor::checkpoint_if_due() {
 void commit_actor::spool_if_outrun() {
   const auto& db = processor_.database();
   const auto whole_bytes =
-      tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size(), settings_.page_bytes);
+      tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size(), settings_.checkpoints.page_bytes);
   const auto free_bytes = std::max(env_.free_bytes(), settings_.min_free_bytes) - settings_.min_free_bytes;
   if (!checkpoint_parts_.needs_spool(whole_bytes, free_bytes)) return;
   spdlog::warn(

@@ -18,8 +18,8 @@
 #include "actors/memory_reporter.hpp"
 #include "cluster/commit/commit_processor.hpp"
 #include "cluster/commit/roll_call.hpp"
+#include "persistence/checkpoint/change_collector.hpp"
 #include "persistence/checkpoint/checkpoint_schedule.hpp"
-#include "persistence/checkpoint/dense_checkpoint.hpp"
 #include "persistence/checkpoint/part_limit.hpp"
 
 namespace troupe::actors {
@@ -38,7 +38,6 @@ struct commit_settings {
   std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded
   persistence::part_limit checkpoint_parts{};
   std::uint64_t min_free_bytes = 0;
-  std::size_t page_bytes = 4096;  ///< of the checkpoint
 };
 
 struct commit_recipients {
@@ -141,7 +140,9 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   io::rate_limit level_warnings_{10'000};
   persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
   persistence::checkpoint_schedule checkpoints_;
-  persistence::dense_checkpoint dense_{settings_.checkpoints.entries, settings_.page_bytes};
+  persistence::change_collector collector_;
+  io::rate_limit space_checks_;
+  std::uint64_t free_disk_bytes_ = 0;
   std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts
   io::rate_limit client_warnings_;
   memory_reporter reply_memory_{&health::memory_use::replies};

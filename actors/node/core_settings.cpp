@@ -43,22 +43,22 @@ zab::zab_settings zab_settings_of(const node_config& c, zab::instance_id instanc
   return s;
 }
 
-/// A checkpoint is also due when so many entries changed: collecting them is done in one turn of the I/O thread.
+/// So many changed entries are copied in one turn of the I/O thread.
 constexpr std::size_t max_delta_entries = 20'000;
 /// A disk takes so much in some milliseconds.
 constexpr std::uint64_t max_growth_bytes = std::uint64_t{2} << 20;
-/// A checkpoint of few znodes is cheap and shortens a restart, so it does not wait for a large `snapshot-distance`.
-constexpr std::uint64_t usual_distance = 100'000;
+/// A restart replays so much in a fraction of a second.
+constexpr std::uint64_t usual_log_bytes = std::uint64_t{32} << 20;
 
 persistence::checkpoint_limits limits_of(const node_config& c, std::size_t page_bytes) {
   // Each changed entry can make LMDB copy a page.
   const auto transient_bytes = max_transient_bytes(c.memory_bytes);
-  return {.transactions = std::min(c.snapshot_distance, std::max(usual_distance, c.snapshot_distance / 5)),
-          .bytes = std::min<std::uint64_t>(c.snapshot_distance_bytes, transient_bytes),
+  return {.max_transactions = c.snapshot_distance,
+          .max_bytes = c.snapshot_distance_bytes,
+          .bytes = std::min<std::uint64_t>(usual_log_bytes, transient_bytes),
           .entries = std::min(max_delta_entries, transient_bytes / page_bytes),
           .growth = max_growth_bytes,
-          .max_transactions = c.snapshot_distance,
-          .max_bytes = c.snapshot_distance_bytes};
+          .page_bytes = page_bytes};
 }
 
 /// The least is the cost of a checkpoint that begins in time. It depends on the chunks so that the simulator's small trees have parts too.
@@ -185,8 +185,7 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
           .chunk_bytes = c.chunk_bytes,
           .max_transient_bytes = 4 * c.chunk_bytes,  // so that the small trees of the simulator are released too
           .checkpoint_parts = part_limit_of(c),
-          .min_free_bytes = c.min_free_bytes,
-          .page_bytes = page_bytes};
+          .min_free_bytes = c.min_free_bytes};
 }
 
 commit::settings accounts_of(const node_config& c) {

@@ -9,18 +9,17 @@
 
 namespace troupe::persistence {
 
-/// It is due when any of these has been reached. Without a bound in bytes a few large values, set again and again, would
-/// fill a disk with log that nothing may trim yet.
+/// All bytes but `growth` and `page_bytes` are those of the transaction log since the last checkpoint.
 struct checkpoint_limits {
-  std::uint64_t transactions = 100'000;
-  std::uint64_t bytes = std::uint64_t{64} << 20;  ///< of log
-  std::size_t entries = 20'000;                   ///< that changed
-  /// Bytes by which the tree has grown. New data are written once whenever it is, and in small pieces they do not keep the disk
+  std::uint64_t max_transactions = UINT64_MAX;
+  std::uint64_t max_bytes = UINT64_MAX;
+  /// So many bytes, or so many changed entries, make a checkpoint that is cheap to take and to write in place.
+  std::uint64_t bytes = std::uint64_t{32} << 20;
+  std::size_t entries = 20'000;
+  /// Bytes by which the tree has grown. New data is written once whenever that is, and in small pieces it does not keep the disk
   /// from the log.
   std::uint64_t growth = UINT64_MAX;
-  /// A checkpoint of scattered changes may wait beyond the first three limits, up to these two (dense_checkpoint.hpp).
-  std::uint64_t max_transactions = 0;
-  std::uint64_t max_bytes = 0;
+  std::size_t page_bytes = 4096;
 };
 
 class checkpoint_schedule {
@@ -48,30 +47,29 @@ class checkpoint_schedule {
     under_way_ = false;
     unfinished_ = false;
     transactions_ = bytes_ = 0;
-    data_bytes_.reset();
-    most_data_bytes_ = 0;
+    least_tree_bytes_.reset();
+    most_tree_bytes_ = 0;
   }
 
-  /// True: one begins now, and is under way until `written`. `entries`: that have changed; `data_bytes`: of all there are.
-  /// `dense_bytes`: what a dense checkpoint would write, or 0. It waits until the transaction log has grown by twice as much.
-  bool begins(std::size_t entries, std::uint64_t data_bytes, std::uint64_t dense_bytes = 0) {
-    data_bytes_ = std::min(data_bytes_.value_or(data_bytes), data_bytes);
-    most_data_bytes_ = std::max(most_data_bytes_, data_bytes);
+  /// True: one begins now, and is in progress until `written`. `entries`: that have changed. `room_bytes`: how many bytes of changes
+  /// the memory and the disk can hold for a rewrite of the whole tree.
+  bool begins(std::size_t entries, std::uint64_t tree_bytes, std::uint64_t room_bytes = 0) {
+    least_tree_bytes_ = std::min(least_tree_bytes_.value_or(tree_bytes), tree_bytes);
+    most_tree_bytes_ = std::max(most_tree_bytes_, tree_bytes);
     if (under_way_ || (transactions_ == 0 && !unfinished_)) return false;
     // Values take whole pages, at most twice their size. A checkpoint that does not fit would end the node. However often
     // the same values were set, it holds each once.
-    bool at_once = wanted_ && 2 * std::min(bytes_, data_bytes + bytes_around_entry * entries) <= free_;
-    const bool has_grown = data_bytes - *data_bytes_ >= limits_.growth;
+    const bool at_once = wanted_ && 2 * std::min(bytes_, tree_bytes + bytes_around_entry * entries) <= free_;
+    const auto grown_bytes = tree_bytes - *least_tree_bytes_;
+    const bool has_mostly_grown = grown_bytes >= std::max(limits_.growth, bytes_ / 3);
     // A node with less memory that can hold the present tree must be able to copy the checkpoint, and to replay the log after it.
-    const bool is_oversized = has_large_record_ || (most_data_bytes_ - data_bytes) / 4 >= limits_.growth;
-    const bool is_far = transactions_ >= limits_.transactions || bytes_ >= limits_.bytes / divisor_ ||
-                        entries >= limits_.entries / divisor_;
-    const bool waits =
-        transactions_ < limits_.max_transactions && bytes_ < std::min(2 * dense_bytes, limits_.max_bytes);
-    if (!at_once && !has_grown && !is_oversized && (!is_far || waits) && !unfinished_) return false;
+    const bool is_oversized = has_large_record_ || (most_tree_bytes_ - tree_bytes) / 4 >= limits_.growth;
+    const bool is_far = transactions_ >= limits_.max_transactions ||
+                        bytes_ >= std::min(limits_.max_bytes, distance_bytes(entries, tree_bytes, room_bytes));
+    if (!at_once && !has_mostly_grown && !is_oversized && !is_far && !unfinished_) return false;
     unfinished_ = false;
-    data_bytes_ = data_bytes;
-    most_data_bytes_ = data_bytes;
+    least_tree_bytes_ = tree_bytes;
+    most_tree_bytes_ = tree_bytes;
     has_large_record_ = false;
     under_way_ = true, wanted_ = false;
     transactions_ = bytes_ = 0;
@@ -80,10 +78,22 @@ class checkpoint_schedule {
 
  private:
   static constexpr std::uint64_t bytes_around_entry = 512;
+
+  /// LMDB writes a page for each scattered change. So many changes wait until the log has grown by the size of the tree, and the
+  /// tree is then written once. They do not wait if there is so little room that this would not halve the bytes written.
+  std::uint64_t distance_bytes(std::size_t entries, std::uint64_t tree_bytes, std::uint64_t room_bytes) const {
+    if (entries < limits_.entries / divisor_) return limits_.bytes / divisor_;
+    const auto distance = std::min({std::max(tree_bytes, limits_.bytes), room_bytes, limits_.max_bytes});
+    const auto in_place_bytes =
+        static_cast<double>(entries * limits_.page_bytes) *
+        (static_cast<double>(distance) / static_cast<double>(std::max<std::uint64_t>(bytes_, 1)));
+    return in_place_bytes >= 2 * static_cast<double>(tree_bytes) ? distance : 0;
+  }
+
   checkpoint_limits limits_;
-  std::uint64_t transactions_ = 0, bytes_ = 0;  ///< applied since the last one began
-  std::optional<std::uint64_t> data_bytes_;     ///< the least since then
-  std::uint64_t most_data_bytes_ = 0;
+  std::uint64_t transactions_ = 0, bytes_ = 0;     ///< applied since the last one began
+  std::optional<std::uint64_t> least_tree_bytes_;  ///< since then
+  std::uint64_t most_tree_bytes_ = 0;
   bool under_way_ = false, wanted_ = false;
   bool unfinished_ = false;
   bool has_large_record_ = false;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/tree/state_changes.hpp"
+#include "persistence/checkpoint/sorted_rows.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
 #include "persistence/store/file_io.hpp"
 
@@ -26,6 +27,23 @@ std::array<std::optional<std::uint64_t>, table_count> last_keys(table_txn& txn) 
   for (std::size_t table = 0; table < table_count; ++table)
     if (const auto rows = txn.cursor(table); rows->last()) out[table] = rows->key();
   return out;
+}
+
+/// A checkpoint below either of these is written in place without further checks.
+constexpr std::size_t many_rows = 1'000;
+constexpr std::size_t large_write_bytes = std::size_t{16} << 20;
+
+/// Nothing on a simulated disk.
+std::optional<std::uintmax_t> free_space_for(const table_store& store) {
+  std::error_code error;
+  const auto space = std::filesystem::space(store.file(), error);
+  return error ? std::nullopt : std::optional(space.available);
+}
+
+bool prefers_rewrite(const table_store& store, const sorted_rows::write_cost& cost) {
+  constexpr std::size_t space_for_log_bytes = std::size_t{64} << 20;
+  return cost.in_place_bytes >= std::max(large_write_bytes, cost.rewrite_bytes / 3 * 2) &&
+         free_space_for(store).value_or(0) >= cost.rewrite_bytes / 4 * 5 + space_for_log_bytes;
 }
 
 }  // namespace
@@ -94,7 +112,22 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
   if (delta.zxid < zxid_)
     throw std::logic_error("checkpoint: " + zxid_text(delta.zxid) + " written after " + zxid_text(zxid_));
   abandon_install();
-  const auto sum = delta.partial || unfinished_ ? write_part(delta) : write_rows(*env_, delta, sum_);
+  const auto write_whole = [&] {
+    if (delta.entries.size() < many_rows) return write_rows(*env_, delta, sum_);
+    const sorted_rows sorted(delta);
+    if (!prefers_rewrite(*env_, sorted.estimate(*env_, rows()))) return write_rows(*env_, delta, sum_);
+    env_->reopen();  // LMDB keeps the page buffers of earlier transactions, and the new file has its own.
+    const auto replacement = env_->begin_replacement(table_checkpoint + 1);
+    read_ahead(*env_, true);
+    const auto [before, after] = sorted.merge(*env_, *replacement);
+    read_ahead(*env_, false);
+    require_sum(before);
+    const auto record = encode({delta.zxid, false, after});
+    replacement->append(table_checkpoint, key_checkpoint, {record.data(), record.size()});
+    replacement->commit();
+    return after;
+  };
+  const auto sum = delta.partial || unfinished_ ? write_part(delta) : write_whole();
   if (delta.partial) return;
   unfinished_.reset();
   forget_places();
@@ -121,26 +154,37 @@ bool lmdb_state::stage_parts() {
 /// Small transactions fit even if the memory has filled since the rows were taken, and they reuse the pages of the copy.
 void lmdb_state::write_to_copy(const tree::state_delta& rows) {
   constexpr std::size_t max_cost_bytes = std::size_t{8} << 20;
-  auto next = rows.entries.begin();
-  do {
-    tree::state_delta slice{rows.zxid, {}};
-    for (std::size_t cost_bytes = 0; next != rows.entries.end() && cost_bytes < max_cost_bytes; ++next) {
-      cost_bytes += tree::checkpoint_cost(next->value.size(), 1, page_bytes());
-      slice.entries.push_back(*next);
-    }
+  tree::state_delta slice{rows.zxid, {}};
+  std::size_t cost_bytes = 0;
+  const auto write_slice = [&] {
     unfinished_->sum = write_rows(unfinished_->copy->tables(), slice, unfinished_->sum);
-  } while (next != rows.entries.end());
+    slice.entries.clear();
+    cost_bytes = 0;
+  };
+  sorted_rows(rows).for_each([&](const tree::state_entry& row) {
+    if (cost_bytes >= max_cost_bytes) write_slice();
+    cost_bytes += tree::checkpoint_cost(row.value.size(), 1, page_bytes());
+    slice.entries.push_back(row);
+  });
+  write_slice();
 }
 
 bool lmdb_state::make_room_for(const tree::state_delta& delta, std::size_t free_memory_bytes) {
   return guarded([&] {
-    if ((!delta.partial && !unfinished_) || stage_parts()) return true;
+    if (!delta.partial && !unfinished_) {
+      if (delta.entries.size() < many_rows) return true;
+      const auto cost = sorted_rows(delta).estimate(*env_, rows());
+      if (cost.in_place_bytes < large_write_bytes || prefers_rewrite(*env_, cost)) return true;
+      if (cost.in_place_bytes <= free_memory_bytes / 2)
+        return cost.in_place_bytes <= free_space_for(*env_).value_or(cost.in_place_bytes) + env_->reusable_bytes();
+    }
+    if (stage_parts()) return true;
     std::size_t bytes = 0;
     for (const auto& entry : delta.entries) bytes += entry.value.size();
     for (const auto& [row, value] : unfinished_->collected) bytes += value.size();
-    const auto rows = delta.entries.size() + unfinished_->collected.size();
+    const auto count = delta.entries.size() + unfinished_->collected.size();
     // LMDB copies each page of the file at most once.
-    return tree::checkpoint_cost(bytes, 0) + std::min(tree::checkpoint_cost(0, rows, page_bytes()), size_bytes()) <=
+    return tree::checkpoint_cost(bytes, 0) + std::min(tree::checkpoint_cost(0, count, page_bytes()), size_bytes()) <=
            free_memory_bytes;
   });
 }

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t applied_bytes = 100;
 constexpr std::uint64_t much = 1 << 30;
-constexpr checkpoint_limits limits{.transactions = 10, .bytes = 5 * applied_bytes, .entries = 7};
+constexpr checkpoint_limits limits{.max_transactions = 10, .bytes = 5 * applied_bytes, .entries = 7};
 
 log_records applied(std::size_t n, std::size_t bytes = applied_bytes) {
   return log_records(n, {make_zxid(1, 1), shared_bytes::copy_of(std::string(bytes - 16, 'x'))});
@@ -35,19 +35,32 @@ TEST_CASE("a checkpoint begins after so many transactions, so many bytes of log,
   CHECK(s.begins(7, much));
 }
 
-TEST_CASE("a dense checkpoint waits for twice its bytes of log, but not beyond the configured distance") {
-  const auto transactions_until_due = [](std::uint64_t max_transactions, std::uint64_t max_bytes) {
-    auto wider = limits;
-    wider.max_transactions = max_transactions;
-    wider.max_bytes = max_bytes;
-    checkpoint_schedule schedule(wider);
-    int count = 0;
-    for (; !schedule.begins(7, much, 20 * applied_bytes); ++count) schedule.applied(applied(1));
+TEST_CASE("scattered changes wait until the log has grown by the tree, within the room and the configured distance") {
+  constexpr std::uint64_t tree_bytes = 1'000 * applied_bytes;
+  checkpoint_limits wide{.bytes = 50 * applied_bytes, .entries = 7};
+  const auto transactions_until_due = [&](std::uint64_t room_bytes, std::size_t changed_znodes = SIZE_MAX) {
+    checkpoint_schedule schedule(wide);
+    std::size_t count = 0;
+    for (; !schedule.begins(std::min(count, changed_znodes), tree_bytes, room_bytes); ++count)
+      schedule.applied(applied(1));
     return count;
   };
-  CHECK(transactions_until_due(much, much) == 40);
-  CHECK(transactions_until_due(30, much) == 30);
-  CHECK(transactions_until_due(much, 25 * applied_bytes) == 25);
+  CHECK(transactions_until_due(much) == 1'000);
+  CHECK(transactions_until_due(300 * applied_bytes) == 300);
+  CHECK(transactions_until_due(40 * applied_bytes) == 7);  // So frequent rewrites would save less than half.
+  CHECK(transactions_until_due(much, 6) == 50);
+  wide.max_transactions = 400;
+  CHECK(transactions_until_due(much) == 400);
+  wide.max_bytes = 250 * applied_bytes;
+  CHECK(transactions_until_due(much) == 250);
+}
+
+TEST_CASE("a little growth among many updates begins no checkpoint") {
+  checkpoint_schedule schedule({.growth = 1'000});
+  CHECK_FALSE(schedule.begins(0, 50'000));
+  schedule.applied(applied(60));
+  CHECK_FALSE(schedule.begins(1, 51'999));
+  CHECK(schedule.begins(1, 52'000));
 }
 
 TEST_CASE("a checkpoint begins when the former one is written, and counts what came meanwhile") {
@@ -108,7 +121,7 @@ TEST_CASE("on a low disk no checkpoint begins that might not fit") {
 TEST_CASE("a checkpoint is due when the tree has grown, not when the same data are set again") {
   checkpoint_schedule schedule({.growth = 1'000});
   const auto begins_at = [&](std::uint64_t data_bytes) {
-    schedule.applied(records(1, 1, 1, 3'000).records);
+    schedule.applied(applied(1, 900));
     return schedule.begins(1, data_bytes);
   };
   CHECK(!begins_at(50'000));
@@ -121,7 +134,7 @@ TEST_CASE("a checkpoint is due when the tree has grown, not when the same data a
 }
 
 TEST_CASE("on a low disk a value that was set again and again counts once") {
-  checkpoint_schedule s({.transactions = 100, .bytes = 1 << 20, .entries = 7});
+  checkpoint_schedule s({.max_transactions = 100, .bytes = 1 << 20, .entries = 7});
   s.applied(applied(9, 10'000));
   s.on_space(true, 30'000);
   CHECK_FALSE(s.begins(1, much));

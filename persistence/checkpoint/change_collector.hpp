@@ -1,0 +1,23 @@
+#pragma once
+/// Copies many changed znodes in steps, because copying them at once would stall the clients.
+
+#include <cstddef>
+#include <optional>
+
+#include "cluster/tree/state_changes.hpp"
+
+namespace troupe::persistence {
+
+class change_collector {
+ public:
+  /// Takes one step. The last step returns the changes, which are partial if the copies have reached `max_bytes`.
+  std::optional<tree::state_changes> collect(tree::database&, std::size_t max_bytes);
+  bool has_begun() const { return collected_.has_value(); }
+  void reset() { collected_.reset(); }
+
+ private:
+  std::optional<tree::state_changes> collected_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace troupe::persistence
