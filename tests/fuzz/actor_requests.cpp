@@ -254,7 +254,7 @@ class machine {
 
   void end() {
     do settle(SIZE_MAX);
-    while (catch_up());
+    while (take_turn() || catch_up());
     FUZZ_CHECK(node_.outstanding() == 0, std::to_string(node_.outstanding()));
     for (auto& [id, c] : open_) FUZZ_CHECK(c.due.empty(), std::to_string(c.due.size()) + " frames have no reply");
     fuzz::check_same(replica_.database(), node_.database());
@@ -371,6 +371,15 @@ class machine {
     delivery_batch out;
     notifier_.step(std::move(fx.stream), out);
     deliver(out);
+  }
+
+  /// As the commit actor does. Deferred frames wait for it. False: the processor wants none.
+  bool take_turn() {
+    if (!node_.wants_turn()) return false;
+    commit::effects fx;
+    node_.resume(now_ms_, fx);
+    take(fx);
+    return true;
   }
 
   /// One of the things that subscriptions and questions wait for. False: none does.

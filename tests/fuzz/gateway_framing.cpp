@@ -11,6 +11,7 @@
 
 #include "actors/admin/four_letter_words.hpp"
 #include "actors/gateway/gateway.hpp"
+#include "actors/gateway/keeper_framing.hpp"
 #include "schema/jute.hpp"
 #include "tests/actors/turned_fixture.hpp"
 #include "tests/fuzz/fuzz.hpp"
@@ -26,6 +27,7 @@ constexpr int pieces = 12;
 struct meaning {
   std::vector<std::string> frames;
   bool word = false, refused = false;
+  bool is_keeper = false;  ///< the handshake asks for one of ClickHouse's framings
 };
 meaning read(std::string_view stream) {
   meaning out;
@@ -37,6 +39,8 @@ meaning read(std::string_view stream) {
     auto size = static_cast<std::uint32_t>(jute::reader(stream).i32());
     if (size > (fresh ? max_first_frame : max_frame)) return out.refused = true, out;
     if (stream.size() - 4 < size) break;
+    out.is_keeper = fresh && gateway::keeper_framing::for_handshake(stream.substr(4, size)) != nullptr;
+    if (out.is_keeper) break;
     out.frames.emplace_back(stream.substr(4, size));
     stream.remove_prefix(4 + size);
   }
@@ -110,7 +114,13 @@ void fuzz_one(std::string_view bytes) {
   s.settle();
   std::string replies, got;
   bool open = testing::read_available(client.get(), got);
-  if (expected.word) {
+  if (expected.is_keeper) {
+    // These frames are translated, and their lengths leave out some bytes. Still, each gets its reply.
+    std::size_t count = 0;
+    for (jute::reader all(got); all.ok() && !all.at_end(); all.buffer()) ++count;
+    FUZZ_CHECK(!open || count == s.seen.frames.size(), std::to_string(count) + " replies");
+    expected.frames = s.seen.frames;
+  } else if (expected.word) {
     FUZZ_CHECK(!got.empty() && !open);
   } else if (expected.refused) {
     FUZZ_CHECK(!open);

@@ -1,5 +1,5 @@
 /// The byte stream of a link to a peer, cut into frames and then read as a Hello. The same bytes in pieces of any size
-/// must give the same frames as in one piece, and a stranger's Hello must end in a text.
+/// must give the same frames as in one piece, and a Hello that is refused must end in a text.
 ///
 /// The input: one byte of modes, one that says where the stream is split, then the stream.
 
@@ -83,7 +83,10 @@ void fuzz_one(std::string_view bytes) {
     if (what == kind::command) read_command(body);
     if (what != kind::hello) continue;
     auto said = check_hello(ours(), shared_bytes::copy_of(body));
-    FUZZ_CHECK(!said.error.empty() || (said.from == 1 || said.from == 3), std::to_string(said.from));
+    // A node that is not listed may have been added since. It must be marked, and needs a feature level with membership changes.
+    const bool is_peer = said.from == 1 || said.from == 3;
+    const bool may_have_joined = said.stranger && said.from != 0 && said.ensemble >= level_since("Change.op: reconfig");
+    FUZZ_CHECK(!said.error.empty() || is_peer || may_have_joined, std::to_string(said.from));
     FUZZ_CHECK(said.error.find('\n') == said.error.npos, said.error);
   }
 }
