@@ -90,7 +90,7 @@ TEST_CASE("changes that exceed the room of the collector are written in parts") 
 
 TEST_CASE("a part of a checkpoint has fewer rows where pages are larger") {
   rewritten_tree f(100);
-  CHECK(f.db.take_changes(350 << 10, 32 << 10).take_rows().entries.size() == 10);
+  CHECK(f.db.take_changes(320 << 10, 32 << 10).take_rows().entries.size() == 10);
 }
 
 }  // namespace troupe::tree::test

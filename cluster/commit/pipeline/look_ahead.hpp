@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cluster/tree/database.hpp"
-#include "schema/flat_message.hpp"
+#include "schema/bytes.hpp"
 #include "schema/jute.hpp"
 
 namespace troupe::commit {
@@ -22,12 +22,14 @@ inline std::string_view likely_path(std::string_view request, std::size_t header
   return length <= rest.size() ? rest.substr(0, length) : std::string_view();
 }
 
-/// Of its first change.
+/// Of its first change, which is the first word that begins with a slash unless a number does. Decoding the transaction a second time
+/// would cost more than the hint saves.
 inline std::string_view likely_path(const shared_bytes& transaction) {
-  if (!transaction.aligned()) return {};  // it would be a view into a copy
-  wire::flat_message message(transaction);
-  const auto changes = message.get<wire::Transaction>().getChanges();
-  return changes.size() == 0 ? std::string_view() : wire::view(changes[0].getPath());
+  constexpr std::size_t searched_bytes = 512;
+  const auto start = transaction.view().substr(0, searched_bytes);
+  for (std::size_t at = 0; at < start.size(); at += sizeof(std::uint64_t))
+    if (start[at] == '/') return start.substr(at, start.find('\0', at) - at);
+  return {};
 }
 
 /// To be called before the work on each item of the batch.
