@@ -15,6 +15,7 @@ import tables
 import workloads
 
 BESIDE_ZOOKEEPER = ("deployed", "zookeeper", "stale-reads")  # the groups whose second side --against and --without-zookeeper replace
+COMPARABLE = (*BESIDE_ZOOKEEPER, "instructions")  # the groups that work with --against
 
 
 class How(argparse.Namespace):
@@ -28,11 +29,12 @@ def arguments():
     everything = [point for group in points.GROUPS.values() for point in group]
     parser = argparse.ArgumentParser(
         prog="./dev bench", formatter_class=argparse.RawDescriptionHelpFormatter,
-        description="Measures Troupe and Apache ZooKeeper in turn, and reports regressions against docs/benchmarks.md.",
+        description="Measures Troupe and Apache ZooKeeper %s in turn, and reports regressions against docs/benchmarks.md.\n"
+                    "ZOOKEEPER_VERSION in the environment names another release." % servers.ZOOKEEPER_VERSION,
         epilog="\n".join("%-13s %s" % (group, " ".join(members)) for group, members in points.SELECTIONS.items()) +
         "\n\n./dev bench isolation --help: one client's latency during floods and faults"
         "\n./dev bench workloads --help: models of eight applications, with limited memory and bandwidth")
-    parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone)")
+    parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone instructions)")
     parser.add_argument("--write", action="store_true",
                         help="update docs/benchmarks.md and tests/bench/results.md; rows that other work disturbed are skipped")
     parser.add_argument("--quick", action="store_true", help="a first look: one run of a second, a hundredth of the sizes")
@@ -42,11 +44,11 @@ def arguments():
     parser.add_argument("--nodes", type=int, default=3, help="nodes in each ensemble (3)")
     parser.add_argument("--without-zookeeper", action="store_true", help="do not start ZooKeeper")
     parser.add_argument("--against", metavar="EXECUTABLE", type=os.path.abspath,
-                        help="measure another troupe executable in ZooKeeper's place (groups deployed, zookeeper and stale-reads)")
+                        help="measure another troupe executable in ZooKeeper's place (groups %s)" % ", ".join(COMPARABLE))
     how = parser.parse_args(namespace=How())
-    default = [name for name in (*points.SELECTIONS["headline"], "fill", "alone") if how.nodes > 1 or name != "stale-reads"]
+    default = [name for name in (*points.SELECTIONS["headline"], "fill", "alone", "instructions") if how.nodes > 1 or name != "stale-reads"]
     wanted = []
-    for name in how.points or (("zookeeper", "stale-reads") if how.against else default):
+    for name in how.points or (("zookeeper", "stale-reads", "instructions") if how.against else default):
         if name not in everything and name not in points.SELECTIONS:
             parser.error("there is no point %s; there are: %s" % (name, " ".join(dict.fromkeys([*points.SELECTIONS, *everything]))))
         wanted += points.SELECTIONS.get(name, [name])
@@ -56,7 +58,7 @@ def arguments():
     if how.against:
         if not shutil.which(how.against):
             parser.error("--against: %s is not an executable file" % how.against)
-        comparable = [name for group in BESIDE_ZOOKEEPER for name in points.GROUPS[group]]
+        comparable = [name for group in COMPARABLE for name in points.GROUPS[group]]
         if not set(how.points) <= set(comparable):
             parser.error("--against works only with these points: " + " ".join(comparable))
     if how.quick:
@@ -65,7 +67,7 @@ def arguments():
 
 
 def header_of(how, group):
-    if group in BESIDE_ZOOKEEPER and how.against:
+    if group in COMPARABLE and how.against:
         return tables.header(group, ["Troupe", "the other"])
     if group in BESIDE_ZOOKEEPER and how.without_zookeeper:
         return tables.header(group, ["Troupe"])
@@ -104,7 +106,7 @@ def measure(how, group, names, committed):
                 machine.stop()
                 continue
             for title, (unit, sides) in found.items():
-                kind = tables.ShareRow if unit == "%" else tables.FloorRow if group == "deployed" else tables.Row
+                kind = {"stale-reads": tables.ShareRow, "deployed": tables.FloorRow, "instructions": tables.CountRow}.get(group, tables.Row)
                 rows.append(kind(title, unit, sides))
                 if show(rows[-1], committed, header_of(how, group)):
                     fallen.append(title)
@@ -112,9 +114,11 @@ def measure(how, group, names, committed):
 
 
 def committed_rows(group):
-    """Only those from this kind of CPU: a slower machine is not a regression."""
+    """Only those from this kind of CPU: a slower machine is not a regression. Counts do not depend on the speed."""
     try:
         page = tables.page_of(group).read_text()
+        if group == "instructions":
+            return tables.read(page, group)
         cpus = tables.cpus(page, group)
         for other in sorted(set(cpus.values()) - {servers.this_cpu()}):
             print("  (committed rows from %s are not compared)" % other)

@@ -38,13 +38,12 @@ def keep_cores_awake(stack):
 
 
 class Deployment:
-    """Restarts an ensemble behind the relay and the shim. Its latency starts at zero."""
+    """Starts a stopped ensemble behind the relay and the shim. Its latency starts at zero."""
 
     def __init__(self, stack, ensemble):
-        self.ensemble = stack.enter_context(contextlib.closing(ensemble))
+        self.ensemble = ensemble
         self._file = stack.enter_context(tempfile.NamedTemporaryFile())
         self.set_latency(0, 0)
-        ensemble.kill_all()
         with mock.patch.dict(os.environ, LATENCY_FILE=self._file.name):
             self.relay_pid = start(stack, [servers.PROGRAMS / "delay_relay"])
             os.environ["LD_PRELOAD"] = str(servers.PROGRAMS / "libdelay_shim.so")
@@ -94,7 +93,11 @@ def deployments(nodes, machine, how):
     with contextlib.ExitStack() as stack:
         stack.enter_context(mock.patch.object(tempfile, "tempdir", "/dev/shm"))
         stack.enter_context(mock.patch.dict(os.environ, ENSEMBLE_SETTINGS="ballast=false"))
-        sides = [Deployment(stack, kind(nodes)) for kind in machine.kinds]
+        sides = []
+        for kind in machine.kinds:
+            ensemble = stack.enter_context(contextlib.closing(kind(nodes)))
+            ensemble.kill_all()
+            sides.append(Deployment(stack, ensemble))
         if isinstance(sides[-1].ensemble, servers.ZooKeeper):
             warm_up(sides[-1].ensemble, how)
         yield sides, keep_cores_awake(stack)

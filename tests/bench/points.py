@@ -11,6 +11,7 @@ import backup_points
 import catch_up_points
 import deployed_points
 import etcd_points
+import instruction_points
 import load_points
 import migration_points
 import servers
@@ -197,6 +198,7 @@ GROUPS = {
                  "deployed-large": deployed_points.large_writes},
     "zookeeper": {**{name: functools.partial(load_points.load, name) for name in LOADS}, "fill": fill},
     "etcd": {"etcd": etcd_points.one_key},
+    "instructions": {"instructions": instruction_points.instructions},
     "write-limit": {"write-limit": load_points.write_limit},
     "stale-reads": {"stale-reads": load_points.stale_reads},
     "linearizable": {"linearizable": load_points.linearizable},

@@ -7,13 +7,14 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks.md"
 DEVELOPERS_PAGE = pathlib.Path(__file__).resolve().with_name("results.md")
 IN_THE_MANUAL = {"deployed", "zookeeper", "etcd", "linearizable", "alone", "migration"}
 NOISE = 0.15
+NOISE_OF_COUNTS = 0.05
 NOISE_OF_SHARES = 2  # percentage points
 BUSY = 0.2  # of the machine; the kernel's work for its network is a tenth or more
 MEASURES = ["p50 us", "p99 us", "server CPU s / 100 k", "resident MB"]
 SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"],
          "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"],
          "write-limit": ["Troupe", "the limit"], "stale-reads": ["Troupe", "ZooKeeper"], "linearizable": ["linearizable", "default"],
-         "deployed": ["Troupe", "ZooKeeper"], "etcd": ["Troupe", "etcd"]}
+         "deployed": ["Troupe", "ZooKeeper"], "etcd": ["Troupe", "etcd"], "instructions": ["figure"]}
 
 
 class Unreadable(Exception):
@@ -102,12 +103,23 @@ class FloorRow(Row):
         return [*super().cells()[:1 - len(MEASURES)], " / ".join(ratios)]
 
 
+class CountRow(Row):
+    """Instructions for each request, with its system `calls`."""
+
+    def cells(self):
+        return [*super().cells()[:-len(MEASURES)], " / ".join(text_of(self._median(side, "calls")) for side in self.sides)]
+
+    def fell(self, committed):
+        rise = self._median(self.sides[0], "value") / number_of(committed[2]) - 1
+        return "WORSE by %.0f %%" % (100 * rise) if rise > NOISE_OF_COUNTS else ""
+
+
 def header(group, sides=None):
     sides = sides or SIDES[group]
     if group == "stale-reads":
         return ["write to read", "unit", *sides, "reads"]
     ratio = ["ratio"] if len(sides) > 1 else []
-    measures = {"tls": [], "etcd": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1],
+    measures = {"tls": [], "etcd": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1], "instructions": ["system calls"],
                 "write-limit": MEASURES[:3], "linearizable": MEASURES[:3], "deployed": ["p50 us", "p50 / floor"]}.get(group, MEASURES)
     return ["point", "unit", *sides, *ratio, *measures]
 

@@ -1,4 +1,4 @@
-"""One run of a workload: a fresh server, its warm-up, the limited link, and what the server consumes."""
+"""One run of a workload: fresh servers, their warm-up, the limited link or the injected latency, and what the servers consume."""
 import contextlib
 import ctypes
 import dataclasses
@@ -9,8 +9,11 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
+from unittest import mock
 
+import deployed_points
 import load_points
 import servers
 from servers import zoo_servers
@@ -36,28 +39,34 @@ def cpu_seconds(task):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-class Standalone(servers.Servers):
-    def __init__(self, workload):
-        super().__init__("maxClientCnxns=0", ["-Djute.maxbuffer=%d" % (workload.request_mib * 2**20 - 1)], size=1,
+class Measured(servers.Servers):
+    """CPU is the total of all nodes, and memory that of the largest."""
+
+    def __init__(self, workload, size):
+        super().__init__("maxClientCnxns=0", ["-Djute.maxbuffer=%d" % (workload.request_mib * 2**20 - 1)], size=size,
                          memory_mib=workload.memory_mib)
         self.words = ["--workload", workload.script, "--timeout", 40_000]
         self.peak_mib = 0
 
-    def process(self):
-        return pathlib.Path("/proc/%d" % self.pid(1))
+    def start_node(self, i):
+        self.start(i)
+
+    def processes(self):
+        return [pathlib.Path("/proc/%d" % pid) for pid in self.pids()]
 
     def cpu_s(self):
-        return cpu_seconds(self.process())
+        return sum(map(cpu_seconds, self.processes()))
 
     def warm_up(self, how):
         servers.zkload(self, *self.words, "--scale", min(how.scale, WARM_UP_SCALE), "--rounds", 2, "--seconds", how.timeout, "--clean-up")
 
     def sample_memory(self):
         time.sleep(SAMPLE_S)
-        found = re.search(r"RssAnon:\s*(\d+)", (self.process() / "status").read_text())
-        if not found:
-            raise servers.Failure("the server has exited:" + self.server_log(1).tail())
-        self.peak_mib = max(self.peak_mib, int(found[1]) / 1024)
+        for node, process in zip(self.nodes, self.processes()):
+            found = re.search(r"RssAnon:\s*(\d+)", (process / "status").read_text())
+            if not found:
+                raise servers.Failure("the server has exited:" + self.server_log(node).tail())
+            self.peak_mib = max(self.peak_mib, int(found[1]) / 1024)
 
     def settle(self):
         """A snapshot or checkpoint in progress belongs to the load before it."""
@@ -77,24 +86,23 @@ class Standalone(servers.Servers):
         return int(counters.read_text().split()[6]) * 512e-6 if counters.exists() else None
 
 
-class Troupe(Standalone, zoo_servers.Troupe):
+class Troupe(Measured, zoo_servers.Troupe):
     name = "Troupe"
 
 
-class ZooKeeper(Standalone, zoo_servers.ZooKeeper):
-    name = "ZooKeeper"
+class ZooKeeper(Measured, servers.ZooKeeperRelease):
     # Compiler threads must not exit, or `cpu_s` could not subtract their time.
     java = [*servers.ZooKeeper.java, "-XX:+ExitOnOutOfMemoryError", "-XX:-UseDynamicNumberOfCompilerThreads"]
 
-    def __init__(self, workload):
-        super().__init__(workload)
+    def __init__(self, workload, size):
+        super().__init__(workload, size)
         self.memory_mib = workload.memory_mib * 3 // 4
         self.flags.append("-XX:MaxRAM=%dm" % workload.memory_mib)
 
     def cpu_s(self):
         """Without the JIT compilers, which are idle in a server that has run for days."""
         compiling_s = 0
-        for thread in (self.process() / "task").iterdir():
+        for thread in [thread for process in self.processes() for thread in (process / "task").iterdir()]:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 if "CompilerThre" in (thread / "comm").read_text():
                     compiling_s += cpu_seconds(thread)
@@ -105,15 +113,19 @@ class ZooKeeper(Standalone, zoo_servers.ZooKeeper):
         while time.monotonic() < end:
             super().warm_up(how)
         # The heap shrinks, so that the garbage of the warm-up does not count.
-        if subprocess.call(["jcmd", str(self.pid(1)), "GC.run"], stdout=subprocess.DEVNULL) != 0:
+        if any(subprocess.call(["jcmd", str(pid), "GC.run"], stdout=subprocess.DEVNULL) for pid in self.pids()):
             raise servers.Failure("jcmd could not start a garbage collection")
 
 
-def prepare(kinds):
+def prepare(kinds, how):
     """Moves this process into a new network namespace, so that the limit on loopback affects no other program."""
     os.environ["PATH"] += ":/usr/sbin"
-    if ZooKeeper in kinds and not (zoo_servers.installed and shutil.which("jcmd")):
-        sys.exit("ZooKeeper or jcmd is missing: install Debian's packages zookeeper and default-jdk-headless")
+    if ZooKeeper in kinds:
+        if not (shutil.which("mvn") and shutil.which("jcmd")):
+            sys.exit("Maven or jcmd is missing: install Debian's packages maven and default-jdk-headless")
+        servers.packages.zookeeper(servers.ZOOKEEPER_VERSION)  # The new namespace has no way to Maven Central.
+    if how.deployed:
+        return
     if not shutil.which("tc"):
         sys.exit("tc is missing: install Debian's package iproute2")
     if LIBC.unshare(CLONE_NEWNET) != 0 or subprocess.call("ip link set lo up mtu 1500".split()) != 0:
@@ -129,10 +141,10 @@ def limited_link(mbit_per_s):
         subprocess.check_call("tc qdisc del dev lo root".split())
 
 
-def play(server, how):
+def play(server, how, connect, helper_pids=()):
     """The report of zkload."""
     command = [servers.PROGRAMS / "zkload", *server.words, "--scale", how.scale, "--rounds", how.rounds, "--seconds", how.timeout,
-               "--pids", server.pid(1), server.connect]
+               "--pids", ",".join(map(str, [*server.pids(), *helper_pids])), connect]
     end = time.monotonic() + how.timeout
     with subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
         try:
@@ -147,17 +159,42 @@ def play(server, how):
         return json.load(load.stdout)
 
 
-def measure(kind, workload, how):
-    with contextlib.closing(kind(workload)) as server:
+@contextlib.contextmanager
+def standalone(kind, workload, how):
+    """The server, and a function that plays the workload."""
+    def play_on_link():
+        with limited_link(workload.mbit_per_s):
+            return play(server, how, server.connect)
+
+    with contextlib.closing(kind(workload, 1)) as server:
         server.up()
+        yield server, play_on_link
+
+
+@contextlib.contextmanager
+def deployed(kind, workload, how):
+    """Likewise."""
+    def play_with_latency():
+        deployment.set_latency(*deployed_points.PROFILES[how.deployed])
+        return play(ensemble, how, ensemble.host(ensemble.followers()[0]), [deployment.relay_pid])
+
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(mock.patch.object(tempfile, "tempdir", "/dev/shm"))
+        ensemble = stack.enter_context(contextlib.closing(kind(workload, 3)))
+        deployment = deployed_points.Deployment(stack, ensemble)
+        ensemble.up()
+        yield ensemble, play_with_latency
+
+
+def measure(kind, workload, how):
+    with (deployed if how.deployed else standalone)(kind, workload, how) as (server, play_workload):
         server.warm_up(how)
         server.settle()
         server.peak_mib = 0
         disk_mb, cpu_s = server.disk_mb(), server.cpu_s()
-        with limited_link(workload.mbit_per_s):
-            report = play(server, how)
+        report = play_workload()
         server.settle()
         return {"time": report["seconds"], "CPU": server.cpu_s() - cpu_s, "memory": server.peak_mib,
                 "disk": None if disk_mb is None else server.disk_mb() - disk_mb, "connections": report["drops"],
-                "link": round(100 * report["rounds_mbit_s"] / (PAYLOAD_SHARE * workload.mbit_per_s)),
+                "link": None if how.deployed else round(100 * report["rounds_mbit_s"] / (PAYLOAD_SHARE * workload.mbit_per_s)),
                 "generator": report["client_cpu_s"], "others": load_points.run_of(report)["others"]}

@@ -5,6 +5,7 @@ import re
 import statistics
 import sys
 
+import deployed_points
 import servers
 import tables
 import workload_runs
@@ -19,6 +20,7 @@ WORKLOADS = {
     "hbase": Workload("hbase", request_mib=20),
     "yarn": Workload("yarn", request_mib=4),
     "pulsar": Workload("pulsar"),
+    "pulsar-mixed": Workload("pulsar-mixed"),
     "solr-herd": Workload("solr-herd", request_mib=10),
     "dubbo-herd": Workload("dubbo-herd", memory_mib=512),
     "helix-slow": Workload("helix", request_mib=4, mbit_per_s=250),
@@ -40,14 +42,16 @@ def arguments(words):
     parser.add_argument("--rounds", type=int, default=1, choices=range(1, 21), metavar="N", help="rounds after the set-up, up to 20 (1)")
     parser.add_argument("--warmup", type=float, default=10, metavar="SECONDS", help="of ZooKeeper, before each workload (10)")
     parser.add_argument("--timeout", type=float, default=120, metavar="SECONDS", help="a longer run has failed (120)")
+    parser.add_argument("--deployed", choices=deployed_points.PROFILES,
+                        help="three nodes with this latency and unlimited bandwidth, and all clients at a follower; needs no root")
     sides = parser.add_mutually_exclusive_group()
     sides.add_argument("--only", choices=("troupe", "zookeeper"), help="measure one server")
     sides.add_argument("--against", metavar="EXECUTABLE", type=os.path.abspath, help="another troupe executable in ZooKeeper's place")
     how = parser.parse_intermixed_args(words)
     for name in set(how.workloads) - set(WORKLOADS):
         parser.error("there is no workload %s; there are: %s" % (name, " ".join(WORKLOADS)))
-    if how.write and (how.only or how.against or how.scale != 1 or how.rounds != 1):
-        parser.error("--write cannot be combined with --only, --against, --scale or --rounds")
+    if how.write and (how.only or how.against or how.deployed or how.scale != 1 or how.rounds != 1):
+        parser.error("--write cannot be combined with --only, --against, --deployed, --scale or --rounds")
     return how
 
 
@@ -101,7 +105,7 @@ def main(words):
         kinds[1] = type("OtherTroupe", (workload_runs.Troupe,), {"name": how.against, "executable": how.against})
     if how.write:
         tables.contents(tables.PAGE.read_text(), "workloads")  # fails before the measurement if the table has no place
-    workload_runs.prepare(kinds)
+    workload_runs.prepare(kinds, how)
     print("Measuring %s on %s.\n" % (" / ".join(kind.name for kind in kinds), servers.this_cpu()))
     show([*HEADER[:-1], "generator CPU s", HEADER[-1]])
     failed = []

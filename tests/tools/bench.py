@@ -75,6 +75,14 @@ class Tables(unittest.TestCase):
         self.assertEqual(row((1000, 1000, 1000), (500, 500, 500)).fell(committed), "")  # a slower machine
         self.assertEqual(row((4000, 4000, 4000)).fell(committed), "")
 
+    def test_a_few_percent_more_instructions_are_a_regression(self):
+        def counted(instructions):
+            return tables.CountRow("setData 1x1", "instructions", [[{"value": instructions, "calls": 12.5}]])
+        committed = counted(1000).cells()
+        self.assertEqual(committed, ["setData 1x1", "instructions", "1,000", "12.5"])
+        self.assertEqual(counted(1040).fell(committed), "")
+        self.assertIn("WORSE by 8 %", counted(1080).fell(committed))
+
     def test_other_work_is_noticed(self):
         quiet, busy = ({"value": 1, "others": others} for others in (0.1, 0.4))
         self.assertEqual(tables.Row("fill", "ops/s", [[quiet, quiet, busy], [quiet]]).disturbed(), "")
@@ -133,6 +141,13 @@ class Workloads(unittest.TestCase):
             self.skipTest("iproute2 is not installed")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertEqual(re.findall(r"(?m)^([a-z]+) .*\d", done.stdout), names)
+
+    def test_a_mixed_pipeline_on_three_nodes_with_latency(self):
+        done = subprocess.run(
+            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "workloads", "--only=troupe", "--runs=1", "--scale=0.01",
+             "--deployed=zones", "pulsar-mixed"], env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertRegex(done.stdout, r"\npulsar-mixed .*\d")
 
 
 class SmallestForm(unittest.TestCase):

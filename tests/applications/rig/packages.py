@@ -54,6 +54,13 @@ def maven(*coordinates, without=(), boms=()):
     return (_once("maven", (coordinates, without, boms), install) / "classpath").read_text()
 
 
+def zookeeper(version):
+    """The class path of ZooKeeper's server and client."""
+    return maven(f"org.apache.zookeeper:zookeeper:{version}", "io.dropwizard.metrics:metrics-core:4.1.12.1",
+                 "org.xerial.snappy:snappy-java:1.1.10.5", "commons-cli:commons-cli:1.5.0", "org.slf4j:slf4j-simple:2.0.13",
+                 without=("ch.qos.logback:*",))
+
+
 def javac(classpath, *sources):
     """The class path, with the classes of these files of the folder `programs` before it."""
     files = [SOURCES / source for source in sources]

@@ -22,9 +22,7 @@ DISK_BYTES = 2 << 30
 
 @functools.cache
 def zookeeper_classpath():
-    return packages.maven(f"org.apache.zookeeper:zookeeper:{ZOOKEEPER_VERSION}", "io.dropwizard.metrics:metrics-core:4.1.12.1",
-                          "org.xerial.snappy:snappy-java:1.1.10.5", "commons-cli:commons-cli:1.5.0", "org.slf4j:slf4j-simple:2.0.13",
-                          without=("ch.qos.logback:*",))
+    return packages.zookeeper(ZOOKEEPER_VERSION)
 
 
 def zookeeper_command(zoo_cfg, flags=()):

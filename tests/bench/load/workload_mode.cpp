@@ -238,6 +238,26 @@ round_script pulsar(scripted_clients& clients) {
   };
 }
 
+/// A broker sends its reads and its writes in batches, and does not wait for the reply to one before it sends the next.
+round_script pulsar_mixed(scripted_clients& clients) {
+  static constexpr std::size_t ledger_bytes = 256;
+  static constexpr std::size_t ledgers = 1'000;
+  const std::size_t batches = scaled(clients, 2'000);
+  auto ledger = [](std::size_t i) { return format("/ledgers/L%04zu", i % ledgers); };
+  create_path(clients, "/ledgers");
+  send_in_multis(clients, ledgers, 100, [&](std::size_t i) { return ops::create(ledger(i), ledger_bytes); });
+  return [=, &clients](std::size_t) {
+    for (std::size_t batch = 0; batch < batches; ++batch) {
+      std::vector<operation> reads(50);
+      std::vector<operation> writes(10);
+      for (std::size_t i = 0; i < reads.size(); ++i) reads[i] = ops::get(ledger(batch * 50 + i), ledger_bytes);
+      for (std::size_t i = 0; i < writes.size(); ++i) writes[i] = ops::set(ledger(batch * 10 + i), ledger_bytes);
+      clients.send(0, ops::multi(reads));
+      clients.send(0, ops::multi(writes));
+    }
+  };
+}
+
 /// ZooKeeper keeps its last 500 transactions in memory. Small ones replace them, or they would count for the next run.
 void leave_server_empty(scripted_clients& clients) {
   const std::vector<std::string> leaves_first(clients.znodes.rbegin(), clients.znodes.rend());
@@ -249,9 +269,17 @@ void leave_server_empty(scripted_clients& clients) {
 }  // namespace
 
 int run_workload(options o) {
-  const std::map<std::string, round_script (*)(scripted_clients&)> workloads = {
-      {"solr", solr},   {"solr-herd", solr_herd},   {"helix", helix}, {"kafka", kafka}, {"clickhouse", clickhouse},
-      {"dubbo", dubbo}, {"dubbo-herd", dubbo_herd}, {"hbase", hbase}, {"yarn", yarn},   {"pulsar", pulsar}};
+  const std::map<std::string, round_script (*)(scripted_clients&)> workloads = {{"solr", solr},
+                                                                                {"solr-herd", solr_herd},
+                                                                                {"helix", helix},
+                                                                                {"kafka", kafka},
+                                                                                {"clickhouse", clickhouse},
+                                                                                {"dubbo", dubbo},
+                                                                                {"dubbo-herd", dubbo_herd},
+                                                                                {"hbase", hbase},
+                                                                                {"yarn", yarn},
+                                                                                {"pulsar", pulsar},
+                                                                                {"pulsar-mixed", pulsar_mixed}};
   if (!workloads.contains(o.path)) die("there is no workload " + o.path);
   meter whole(o);
   scripted_clients clients(o);
