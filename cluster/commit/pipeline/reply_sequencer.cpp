@@ -7,11 +7,11 @@ namespace troupe::commit {
 
 void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op op, std::string_view body,
                                     effects& fx) {
-  if (!client.has_room_for(body.size())) return connections_.close(client, fx);
-  const auto work = static_cast<std::uint32_t>(reads_.estimate_work(op, body));
-  client.queued_read_work += work;
-  waiting read{waiting::kind::local, op, xid, std::string(body), false, client.creds, {}, work};
+  if (!connections_.require_room(client, body.size(), fx)) return;
+  waiting read{waiting::kind::local, op, xid, std::string(body), false, client.creds};
   reads_.reserve_reply(client, read);
+  client.queued_read_work += read.work;
+  client.read_work_behind_last_write += read.work;
   client.queue.push(std::move(read));
   if (client.queue.front_number() < client.end_of_questions)
     client.end_of_reads_behind_questions = client.queue.front_number() + client.queue.size();
@@ -19,7 +19,7 @@ void reply_sequencer::enqueue_local(connection& client, std::int32_t xid, zk::op
 
 void reply_sequencer::reject(connection& client, std::int32_t xid, zxid_t zxid, zk::err error, effects& fx) {
   if (client.queue.empty()) return connections_.send_status(client, xid, zxid, error, after_reply::keep_open, fx);
-  if (client.queue.size() >= max_waiting_requests) return connections_.close(client, fx);
+  if (!connections_.require_room(client, 0, fx)) return;
   std::string frame;
   append_frame(frame, [&](jute::writer& out) { write_reply_header(out, xid, zxid, error); });
   client.queue.push({waiting::kind::answered, {}, xid, std::move(frame)});
@@ -31,7 +31,7 @@ void reply_sequencer::hold_reply(connection& client, std::uint64_t number, std::
   if (!request) throw std::logic_error("commit: request " + std::to_string(number) + " was answered twice");
   client.queue.set_bytes(*request, std::move(frame));
   request->what = then == after_reply::close ? waiting::kind::last_answer : waiting::kind::answered;
-  if (client.queue.bytes() > max_waiting_bytes) connections_.close(client, fx);
+  connections_.require_room(client, 0, fx);
 }
 
 void reply_sequencer::complete_silently(connection& client, std::uint64_t number, effects& fx) {
@@ -47,9 +47,8 @@ void reply_sequencer::drain(connection& client, effects& fx) {
     client.queue.pop_moved(request.bytes.size());
     if (request.what == waiting::kind::local) {
       client.queued_read_work -= request.work;
-      reads_.cancel_reservation(client, request);
       if (!client.deferred_frames.empty()) connections_.schedule(client);
-      if (!reads_.answer(client, request.creds, request.xid, request.op, request.bytes, fx)) return;
+      if (!reads_.answer_reserved(client, request, fx)) return;
     } else if (!request.bytes.empty()) {
       const auto then = request.what == waiting::kind::last_answer ? after_reply::close : after_reply::keep_open;
       connections_.send_frame(client, request.bytes, then, fx);

@@ -7,16 +7,14 @@
 namespace troupe::commit {
 
 bool write_submitter::submit(connection& client, waiting&& request, std::string_view body, effects& fx) {
-  if (!client.has_room_for(request.bytes.size() + body.size())) {
-    connections_.close(client, fx);
-    return false;
-  }
+  if (!connections_.require_room(client, request.bytes.size() + body.size(), fx)) return false;
   const auto op = request.op;
   const auto xid = request.xid;
   request.creds = client.creds;
   request.request = body;
   if (op == zk::op::close_session) client.phase = connection::state::closing;
   client.largest_write_bytes = std::max(body.size(), client.queue.empty() ? 0 : client.largest_write_bytes);
+  client.read_work_behind_last_write = 0;
   const auto id = pending_.add(client.id, client.queue.push(std::move(request)));
   const auto session = client.has_local_session ? session_id{0} : client.session;  // the leader knows no local session
   send_to_leader({settings_.self, id, session, op, body, *client.creds}, xid, client.creds, fx);
