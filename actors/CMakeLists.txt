@@ -71,7 +71,7 @@ add_subdirectory(operations/migration)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
 set(libraries troupe_io troupe_zkclient troupe_commit troupe_watch troupe_zab troupe_status troupe_persistence troupe_backup
-    troupe_mirror spdlog::spdlog PkgConfig::microhttpd PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
+    troupe_mirror troupe_operations_migration spdlog::spdlog PkgConfig::microhttpd PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
 set(cold_folders admin backup config http mirror node)
 add_library(troupe_actors STATIC)
 target_link_libraries(troupe_actors PUBLIC ${libraries} PRIVATE troupe_client)

@@ -42,9 +42,10 @@ using commit_inbox =
               msg::members, msg::checkpoint_accepted, msg::states_wanted, msg::read_past_records, msg::past_records,
               msg::committed_wanted, msg::progress_wanted, commit::kerberos_step, commit::mirror_order,
               commit::settings, msg::outcome, msg::report, msg::tenant_limits, msg::space, msg::free_memory,
-              msg::install, msg::members_files, msg::tick>;
+              msg::install, msg::members_files, msg::export_probe, msg::tick>;
 
-using tracker_inbox = io::inbox<msg::session_changes, msg::touched, msg::report, msg::role, msg::session_grace>;
+using tracker_inbox =
+    io::inbox<msg::session_changes, msg::touched, msg::report, msg::role, msg::session_grace, msg::expiry_paused>;
 
 using notifier_inbox = io::inbox<stream_batch, msg::past_records, msg::tenant_limits, msg::drained, msg::report,
                                  msg::watch_limits, msg::free_memory, msg::turn, msg::tick>;
@@ -79,6 +80,7 @@ using status_inbox = io::inbox<msg::replication_state, msg::peer_frames, msg::li
 using backup_inbox = io::inbox<msg::progress, msg::peer_frames>;
 using port_mover_inbox = io::inbox<msg::members, msg::role, msg::expected_address, msg::tick>;
 using kerberos_inbox = io::inbox<commit::kerberos_step>;
+using zookeeper_probe_inbox = io::inbox<msg::export_probe>;
 using feed_inbox = io::inbox<msg::committed, msg::past_records>;
 using node_actors_inbox = io::inbox<msg::questions, msg::restart_actor, msg::role, msg::shut_down>;
 

@@ -265,6 +265,16 @@ struct session_grace {
   std::int64_t until_ms = 0;
 };
 
+/// Commit -> tracker: no session expires during the hold of `troupe migrate back`. All timeouts begin anew after it.
+struct expiry_paused {
+  bool is_paused = false;
+};
+/// Commit -> ZooKeeper probe, and back with the result.
+struct export_probe {
+  tree::hold hold;
+  bool is_served = false;
+};
+
 // ---- disk
 /// Broadcast -> log writer.
 struct persist {

@@ -18,7 +18,7 @@ namespace troupe {
 using level_t = std::uint16_t;
 
 inline constexpr level_t first_level = 1;  ///< of the release that knew of no levels
-inline constexpr level_t known_level = 7;  ///< of this one
+inline constexpr level_t known_level = 8;  ///< of this one
 
 struct level_row {
   /// As schema/*.capnp names it: "Struct.field", "Struct.field: another meaning", or "Struct: another form".
@@ -137,6 +137,7 @@ inline constexpr level_row level_table[] = {
     {"EpochSpan.id", 7},
     {"EpochSpan.first", 7},
     {"EpochSpan.last", 7},
+    {"Change.path: the hold", 8},  // cluster/tree/hold.hpp
 };
 
 /// For the log of a node that can't take part any more.

@@ -94,6 +94,8 @@ struct options {
 
   int recovery = 0;  ///< how often a command for backups or disasters is run (recovery_operator.hpp)
 
+  bool way_back = false;  ///< the last phase is way_back_check, which needs `super_user`. No seed draws it
+
   // ---- disks
   std::int64_t sync_us = 200, slow_sync_us = 0;
   int stall = 0, io_error = 0, disk_full = 0, rot = 0, wipe = 0, lost_commit = 0;

@@ -14,6 +14,7 @@
 #include "simulator/checks/gray_failure_check.hpp"
 #include "simulator/checks/remedy_check.hpp"
 #include "simulator/checks/status_check.hpp"
+#include "simulator/checks/way_back_check.hpp"
 #include "simulator/clients/subscriber.hpp"
 #include "simulator/clients/users.hpp"
 #include "simulator/clients/watcher.hpp"
@@ -168,6 +169,10 @@ class run_of_one_seed {
 
   void run_last_phase() {
     const auto take_step = [this] { step(); };
+    if (world_.set.way_back) {
+      if (backups_) backups_->stop();
+      return way_back_check(world_, nodes_, take_step).run();
+    }
     const bool has_faults = !fault_kinds(world_.set).empty();
     bad_disk_check bad_disk(world_, nodes_, take_step);
     clone_check clones(world_, nodes_, take_step);

@@ -20,6 +20,7 @@ struct commit_stats {
   relaxed<std::uint64_t> node_count, ephemerals_count, data_size, tree_bytes, sessions, local_sessions, prepared;
   relaxed<std::uint64_t> writes_refused;  ///< and reads, for lack of memory
   relaxed<bool> read_only{false};         ///< there is no leader, and readers are served all the same
+  relaxed<bool> is_held, has_returned;    ///< cluster/tree/hold.hpp
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
   relaxed<std::uint64_t> voters;          ///< of the ensemble
   current_members members;

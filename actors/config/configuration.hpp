@@ -68,6 +68,7 @@ struct node_config {
   node_id id{};
   std::string ensemble;
   std::filesystem::path data_dir;
+  std::vector<std::filesystem::path> zookeeper_dirs;
 
   // ---- client ports and HTTP; port 0 is disabled
   std::string client_address;

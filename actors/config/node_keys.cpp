@@ -44,6 +44,9 @@ table<node_config> make_node_keys() {
        "Name of the ensemble. The node refuses a data directory that belongs to another ensemble."},
       {"data-dir", &c::data_dir, directory_path, unset{"required"},
        "Directory in which the node stores its data."},
+      {"zookeeper-dirs", &c::zookeeper_dirs, path_list{"a list of directories such as [\"/var/lib/zookeeper\"]"}, unset{"[]"},
+       "The `dataDir` and `dataLogDir` of the ZooKeeper server that this node has replaced. The node "
+       "[refuses to start](from-zookeeper.md#if-zookeeper-has-run-again) if ZooKeeper has written there since."},
 
       // ---- client ports
       {"client-address", &c::client_address, host_name, "127.0.0.1",

@@ -175,7 +175,11 @@ void check_directory(const std::filesystem::path& directory, std::vector<std::st
     }
   }
   if (code != 0) {
-    const std::string advice = code == EACCES ? "; give the node's user access to this directory and its parents" : "";
+    std::string advice = code == EACCES ? "; give the node's user access to this directory and its parents" : "";
+    if (code == EROFS)
+      advice =
+          ". Mount a writable volume there. Under systemd, /usr, /boot and /etc are read-only: add ReadWritePaths=" +
+          directory.parent_path().string() + " to [Service] with `systemctl edit troupe`";
     errors.push_back("the data directory " + directory.string() + " cannot be created or written: " + text_of(code) +
                      advice);
   }

@@ -109,6 +109,10 @@ caf::behavior commit_actor::make_behavior() {
         processor_.on_mirror_answer(*answer, effects_);
         dispatch();
       },
+      [this](boxed<msg::export_probe>& m) {
+        awaits_probe_ = false;
+        if (m->is_served) in_order([this, m] { processor_.on_export_served(m->hold.began, effects_); });
+      },
       [this](boxed<commit::settings>& fresh) { processor_.replace_accounts(*fresh); },
       [this](boxed<msg::outcome>& m) {
         begin_step();
@@ -146,6 +150,7 @@ caf::behavior commit_actor::make_behavior() {
           processor_.on_tick(env_.wall_ms(), effects_);
           admin::publish_traffic(stats_, processor_.traffic());
         });
+        probe_zookeeper();
         reply_memory_.on_tick(to_.resources, processor_.unsent_reply_bytes());
         if (tenant_reports_.is_due(env_.monotonic_ms())) stats_.tenants.set(processor_.report_tenants());
         if (!is_tree_released_) tree_memory_.on_tick(to_.resources, processor_.database().memory_bytes());
@@ -496,8 +501,23 @@ void commit_actor::spool_if_outrun() {
       std::make_unique<persistence::checkpoint_spool>(env_.scratch_file(), 8 * settings_.chunk_bytes, free_bytes / 2);
 }
 
+void commit_actor::announce_hold() {
+  const auto& hold = processor_.hold();
+  stats_.is_held = hold.has_value();
+  stats_.has_returned = hold && hold->has_returned;
+  if (std::exchange(was_held_, hold.has_value()) != hold.has_value()) to_.tracker.send(msg::expiry_paused{was_held_});
+}
+
+/// The clients must be released even if the command has died, or ZooKeeper would expire their sessions.
+void commit_actor::probe_zookeeper() {
+  const auto& hold = processor_.hold();
+  if (!hold || hold->has_returned || !to_.zookeeper_probe || std::exchange(awaits_probe_, true)) return;
+  to_.zookeeper_probe.send(msg::export_probe{*hold});
+}
+
 void commit_actor::update_stats() {
   if (is_tree_released_) return;
+  announce_hold();
   auto& db = processor_.database();
   stats_.zxid = db.zxid();
   stats_.node_count = db.node_count() + 1;  // ZooKeeper's count has the root twice

@@ -57,6 +57,7 @@ struct commit_recipients {
   node_actors_inbox node_actors;
   kerberos_inbox kerberos;
   mirror_inbox mirror;
+  zookeeper_probe_inbox zookeeper_probe;
   std::function<void(std::vector<audited>)> audit;
 };
 
@@ -106,6 +107,8 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void checkpoint_if_due();
   void spool_if_outrun();
   void update_stats();
+  void announce_hold();
+  void probe_zookeeper();
   void on_release(const msg::peer_release&);
   void on_members(const zab::membership&);
   void follow_files(const msg::members_files&);
@@ -149,6 +152,8 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   memory_reporter oversized_value_{&health::memory_use::oversized_value};
   bool announced_data_ = false;
   bool was_read_only_ = false;
+  bool was_held_ = false;
+  bool awaits_probe_ = false;
   std::optional<zxid_t> feed_waits_;  ///< for what is behind this
 };
 

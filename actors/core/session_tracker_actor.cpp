@@ -41,6 +41,10 @@ caf::behavior session_tracker_actor::make_behavior() {
         if (role_ != commit::role::leading) return tracker_.stop_leading();
         tracker_.start_leading(std::max(env_.monotonic_ms(), grace_until_ms_));
       },
+      [this](boxed<msg::expiry_paused>& m) {
+        is_paused_ = m->is_paused;
+        if (!is_paused_ && role_ == commit::role::leading) tracker_.start_leading(env_.monotonic_ms());
+      },
       [this](boxed<msg::session_grace>& m) { grace_until_ms_ = m->until_ms; });
 }
 
@@ -52,7 +56,7 @@ void session_tracker_actor::on_tick(std::int64_t now_ms) {
   waits_ = stood_still;
   if (stood_still) events_.add(fmt::format("was stalled for {} ms: paused, swapped out, or too busy", now_ms - before));
   if (role_ == commit::role::leading) {
-    if (stood_still) return;
+    if (stood_still || is_paused_) return;
     if (auto e = tracker_.expired(now_ms); !e.empty()) {
       for (const auto session : e)
         events_.add_mishap(session, "expired: the leader had received nothing from its client for the session timeout");

@@ -36,6 +36,7 @@ class session_tracker_actor : public isolated_actor<tracker_inbox, tracker_recip
   commit::role role_ = commit::role::looking;
   std::int64_t ticked_ms_ = 0;
   bool waits_ = false;               ///< the last tick came late, and nobody expired by it
+  bool is_paused_ = false;           ///< msg::expiry_paused
   std::int64_t grace_until_ms_ = 0;  ///< msg::session_grace, from the mirror
 };
 

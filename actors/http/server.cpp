@@ -224,9 +224,10 @@ struct server::impl {
   response readiness(bool verbose) const {
     const auto now = of_node.stats->status.get();
     const bool lacks_vote = has_leader() && now && status::awaits_vote(now->view, config.id);
-    const bool ready = has_leader() && !lacks_vote;
+    const bool ready = has_leader() && !lacks_vote && !of_node.stats->has_returned;
     std::string text = ready ? "ok\n" : "this node has no leader, so it does not serve clients\n";
     if (lacks_vote) text = "the configuration file makes this node a voter, but it has no vote yet\n";
+    if (of_node.stats->has_returned) text = "the clients have returned to ZooKeeper\n";
     if (now && (verbose || !ready)) {
       for (const auto& found : now->findings)
         text += fmt::format("{} [{}]: {}\n", status::name_of(found.level), found.id, printable(found.summary));

@@ -155,9 +155,22 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
     auto answer = order ? machine_.on_order(*order, received.from_superuser, now_ms(), effects_)
                         : mirror::answer{"the request is malformed, or comes from a later release", machine_.status()};
     dispatch();
+    if (const auto* own = ensemble_.view.report_of(config_.id); own != nullptr && own->is_on_way_back()) {
+      answer.status.zookeeper_is_back = false;
+      answer.status.problem.clear();
+      answer.refusal = "`troupe migrate back` has stopped this ensemble's writes: see `troupe status`";
+    }
     if (now_ms() >= measured_ms_) answer.status.condition = mirror::condition_of(ensemble_, answer.status);
     if (answer.status.condition) answer.status.condition->enforced_schemes = config_.enforced_schemes;
     to_.commit.send(commit::mirror_order{received.conn, false, mirror::encode(answer)});
+  }
+
+  /// On the way back, ZooKeeper is meant to have a leader. A node that starts knows of a hold only when it has replayed its log.
+  bool reports_alarms() const {
+    constexpr std::int64_t replay_ms = 5'000;
+    const auto* own = ensemble_.view.report_of(config_.id);
+    if (owns_log_) return true;
+    return own != nullptr && !own->is_on_way_back() && (own->has_leader() || own->uptime_ms > replay_ms);
   }
 
   void dispatch() {
@@ -165,7 +178,9 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
     if (fx.note) mirror::write_note(config_.data_dir, *fx.note, persistence::system_medium());
     for (const auto& line : fx.log) spdlog::info(line);
     for (const auto& line : fx.warnings) spdlog::warn(line);
-    for (const auto& line : fx.alarms) spdlog::error(line);
+    if (!fx.alarms.empty()) alarms_ = std::move(fx.alarms);
+    if (reports_alarms())
+      for (const auto& line : std::exchange(alarms_, {})) spdlog::error(line);
     if (!fx.send.empty()) socket_.send(fx.send);
     if (fx.disconnect) socket_.close();
     if (fx.convert) conversion_ = std::async(std::launch::async, mirror::convert_snapshot, std::move(*fx.convert));
@@ -218,7 +233,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
     stats_.mirror.lag_ms = std::max<std::int64_t>(now.lag_ms, 0);
     stats_.mirror.in_doubt = now.phase == mirror::phase::in_doubt;
     stats_.mirror.digest_differs = owns_log_ && now.digest == mirror::digest_check::differs;
-    stats_.mirror.zookeeper_is_back = now.zookeeper_is_back;
+    stats_.mirror.zookeeper_is_back = now.zookeeper_is_back && reports_alarms();
   }
 
   io::io_thread& loop_;
@@ -232,6 +247,7 @@ class mirror_actor final : public mirror_base, public zookeeper_socket::owner {
   zookeeper_socket socket_;
   std::future<mirror::converted_snapshot> conversion_;
   status::ensemble_status ensemble_;
+  std::vector<std::string> alarms_;  ///< that wait for `reports_alarms`
   std::int64_t measured_ms_ = 0;
   bool owns_log_;
   zxid_t commit_point_;         ///< the last one that was recorded

@@ -74,7 +74,7 @@ void connect_core(const node_inboxes& all, std::function<void(std::vector<audite
   commit_actor::connect(all.commit,
                         {all.supervisor, all.notifier, all.broadcast, all.tracker, all.log_writer, all.checkpointer,
                          all.resources, all.links, all.gateways_of_both_ports(), all.backup, all.feed, all.node_actors,
-                         all.kerberos, all.mirror, std::move(audit)});
+                         all.kerberos, all.mirror, all.zookeeper_probe, std::move(audit)});
   session_tracker_actor::connect(all.tracker, {all.supervisor, all.commit, all.broadcast, all.gateways.front()});
   watch_notifier_actor::connect(all.notifier,
                                 {all.supervisor, all.commit, all.resources, all.gateways, all.actor_gateways});

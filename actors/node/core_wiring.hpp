@@ -35,6 +35,7 @@ struct node_inboxes {
   mirror_inbox mirror;
   port_mover_inbox port_mover;
   kerberos_inbox kerberos;
+  zookeeper_probe_inbox zookeeper_probe;
   feed_inbox feed;
   node_actors_inbox node_actors;
 

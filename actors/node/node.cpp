@@ -24,6 +24,8 @@
 #include "actors/io/io_threads.hpp"
 #include "actors/io/resolver.hpp"
 #include "actors/mirror/mirror_actor.hpp"
+#include "actors/mirror/stale_import.hpp"
+#include "actors/mirror/zookeeper_probe.hpp"
 #include "actors/node/core_settings.hpp"
 #include "actors/node/core_wiring.hpp"
 #include "actors/node/idle_ticks.hpp"
@@ -246,6 +248,7 @@ class node_process {
     if (data.mirror)
       all_.mirror =
           spawn_mirror(system_, *mirror_thread_.loops().front(), config_, env_, stats_, std::move(*data.mirror));
+    all_.zookeeper_probe = spawn<zookeeper_probe>(system_);
     if (!config_.actors.empty()) {
       all_.feed = spawn<feed_actor>(system_, config_.chunk_bytes);
       all_.node_actors = spawn<node_actors>(system_, config_, all_.feed, types_.actors, stragglers_,
@@ -280,6 +283,7 @@ class node_process {
     kerberos_actor::connect(all.kerberos, {all.supervisor, all.commit});
     mirror_base::connect(all.mirror, {all.supervisor, all.commit, all.broadcast, all.tracker, all.log_writer,
                                       all.checkpointer, all.links, all.role_listeners()});
+    zookeeper_probe::connect(all.zookeeper_probe, {all.supervisor, all.commit});
     feed_actor::connect(all.feed, {all.supervisor, all.commit, all.log_writer});
     node_actors::connect(all.node_actors, {all.supervisor, all.commit});
     backup_actor::connect(all.backup, {all.supervisor, all.links, all.log_writer});
@@ -293,6 +297,7 @@ class node_process {
                                           all.mirror,       all.log_reader, all.log_flusher, all.kerberos};
     for (const auto& one : others)
       if (one) supervised.push_back(one.actor());
+    supervised.push_back(all.zookeeper_probe.actor());
     supervisor::connect(all.supervisor, {{}, all.broadcast, std::move(supervised), all.node_actors.actor()});
   }
 
@@ -377,12 +382,14 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   auto past = settle_orders(given);
   if (!past) return 0;
   if (given.mirrors()) recopy_if_requested(given);
+  const auto zookeeper_zxid = refuse_stale_import(given);
   auto plan = plan_start(with_start_addresses(given), persistence::read_directory(given.data_dir));
   auto& config = plan.config;
   const auto types = open_node_types(config);
   signals on_signal;
   auto data = open_node_data(given, plan);     // It holds the lock of the data directory until all actors have ended.
   if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
+  record_zookeeper_files(given, zookeeper_zxid);
   // The repository belongs to the ensemble that has fenced the node.
   if (config.fenced_by != 0) config.backup = {};
   if (config.backup.on() && zab::restore_id(data.links.mark).drill) {

@@ -226,6 +226,8 @@ void status_actor::add_identity(status::node_report& report) const {
   report.uptime_ms = env_.monotonic_ms() - stats.started_ms;
   if (!report.has_leader() && stats.read_only) report.role = status::node_role::read_only;
   if (stats.mirror.zookeeper_is_back) report.mirror = status::mirror_problem::zookeeper_is_back;
+  if (stats.is_held) report.mirror = status::mirror_problem::held;
+  if (stats.has_returned) report.mirror = status::mirror_problem::returned;
   if (!stats.mirror.active) return;
   if (stats.mirror.digest_differs) report.mirror = status::mirror_problem::digest_differs;
   // This problem is the graver one: without ZooKeeper's leader the node can neither serve nor take a new copy.

@@ -84,6 +84,7 @@ struct commit_processor::impl {
   read_barrier barrier{config, service, connections, writes};
   proposal_wait proposals{connections, preparer.budget};
   throttle tenants{config, clock, state, connections, sessions, meters, preparer.budget};
+  way_back returning{service, state, connections, authentication, reads, writes};
   request_router router{
       service,
       state,
@@ -91,7 +92,7 @@ struct commit_processor::impl {
       sessions,
       audit,
       preparer.budget,
-      {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants, memory}};
+      {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants, memory, returning}};
   refused_writes refused{config, clock, state, connections, pending, writes};
   write_completer completer{state, connections, pending, audit, opener, replies, router, barrier, refused};
   change_publisher publisher{config, state, connections, subscriptions};
@@ -290,7 +291,9 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
   for (; applied < records.size() && !is_budget_spent(); ++applied) {
     const auto& record = records[applied];
     look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
+    const bool was_held = parts.state.hold().has_value();
     parts.applier.apply(record, fx);
+    if (was_held) parts.returning.on_applied(fx);
   }
   parts.proposals.release_up_to(parts.state.zxid());
   parts.tenants.update_limits(fx);
@@ -328,6 +331,10 @@ void commit_processor::on_kerberos_result(kerberos_step step, effects& fx) {
 void commit_processor::on_mirror_answer(const mirror_order& answer, effects& fx) {
   if (auto* client = impl_->connections.find(answer.conn))
     impl_->connections.send(*client, after_reply::close, fx, [&](jute::writer& out) { out.out() += answer.frame; });
+}
+
+void commit_processor::on_export_served(zxid_t hold, effects& fx) {
+  impl_->returning.submit({.what = way_back_order::kind::release, .zxid = hold}, fx);
 }
 
 void commit_processor::replace_accounts(const settings& fresh) {
@@ -382,6 +389,7 @@ std::vector<std::pair<conn_id, session_id>> commit_processor::sessions_of_connec
 
 tree::database& commit_processor::database() { return impl_->state.db(); }
 const tree::database& commit_processor::database() const { return impl_->state.db(); }
+const std::optional<tree::hold>& commit_processor::hold() const { return impl_->state.hold(); }
 role commit_processor::current_role() const { return impl_->service.current_role; }
 bool commit_processor::read_only() const { return impl_->service.read_only; }
 std::size_t commit_processor::local_sessions() const { return impl_->sessions.local_count(); }

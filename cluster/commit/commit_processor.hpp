@@ -31,6 +31,7 @@
 #include "cluster/members/membership.hpp"
 #include "cluster/tree/database.hpp"
 #include "cluster/tree/digest_md5.hpp"
+#include "cluster/tree/hold.hpp"
 #include "cluster/tree/tree_sum.hpp"
 #include "schema/expiring.hpp"
 #include "schema/ids.hpp"
@@ -182,6 +183,8 @@ class commit_processor {
   void on_outcome(std::uint64_t id, zk::err, std::string_view body, effects&);
   void on_kerberos_result(kerberos_step, effects&);
   void on_mirror_answer(const mirror_order&, effects&);
+  /// ZooKeeper serves the export of the hold that began at this zxid.
+  void on_export_served(zxid_t hold, effects&);
   /// Takes the SASL users and the superusers from `fresh`, for logins from now on.
   void replace_accounts(const settings& fresh);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
@@ -213,6 +216,7 @@ class commit_processor {
 
   tree::database& database();
   const tree::database& database() const;
+  const std::optional<tree::hold>& hold() const;
   role current_role() const;
   bool read_only() const;  ///< without a leader we serve those who are content to read
   std::size_t local_sessions() const;

@@ -88,9 +88,10 @@ struct connection {
   std::uint64_t last_committed_request = 0;   ///< queue number of the last request that became a transaction
   std::list<deferred_frame> deferred_frames;  ///< not looked at yet (pipeline/request_router.hpp)
   std::size_t deferred_bytes = 0;
-  bool is_held = false;                ///< its first deferred frame is a read that waits for a fresher tree
-  bool is_scheduled = false;           ///< it waits for a turn to go on with its deferred frames
-  bool is_throttled = false;           ///< the throttle decides when each of its deferred frames is routed
+  bool is_held = false;        ///< its first deferred frame is a read that waits for a fresher tree
+  bool awaits_cancel = false;  ///< the same for a write that waits for the end of the hold (pipeline/way_back.hpp)
+  bool is_scheduled = false;   ///< it waits for a turn to go on with its deferred frames
+  bool is_throttled = false;   ///< the throttle decides when each of its deferred frames is routed
   std::uint64_t queued_read_work = 0;  ///< estimated, of the reads that wait in `queue` behind a write
   /// Numbers in `queue`: one past the last `ask`, and one past the last read that was queued behind an `ask`.
   std::uint64_t end_of_questions = 0;

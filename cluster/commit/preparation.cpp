@@ -8,6 +8,7 @@
 
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/operation_table.hpp"
+#include "cluster/commit/way_back_order.hpp"
 
 namespace troupe::commit {
 
@@ -44,6 +45,7 @@ void preparation::start(const tree::database& db) {
   expiry_bytes_ = 0;
   overdue_.clear();
   limits_change_ = false;
+  is_held_ = tree::find_hold(db).has_value();
   pending_.reset(&db);
   growth_.start(db);
   txn_.clear();
@@ -112,6 +114,9 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
 void preparation::prepare(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
   count_work(2);
   txn_.clear();
+  if (request.op == way_back_op) return change_hold(request, now_ms, out);
+  // Writes wait at their own node. This one was in flight when the hold began, or opens a session. The error closes its connection.
+  if (is_held_ && !passes_hold(request)) return answer(request, err::session_moved, out);
   if (request.op == zk::op::call || calls(request.op, request.body)) return call(request, now_ms, out);
   auto type = about(request.op);
   if (space_low_ && type.needs_space) return answer(request, err::system_error, out);
@@ -189,7 +194,7 @@ void preparation::delete_orphans(std::int64_t now_ms, std::vector<prepared>& out
   request_view request;
   request.session = pending_.session_with_orphans();
   if (request.session == 0 || before_next_orphans_ != 0 || pending_.session_alive(request.session)) return;
-  if (budget.is_spent()) return;
+  if (budget.is_spent() || is_held_) return;
   auto paths = pending_.orphans_of(request.session, std::min(max_sweep_bytes, closing_bytes));
   if (!paths.empty()) {
     txn_.clear();
@@ -213,6 +218,7 @@ void preparation::drop(std::string path, zk::op why) {
 
 void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::int64_t unused_timeout_ms,
                         std::vector<prepared>& out) {
+  if (is_held_) return;
   if (std::abs(now_ms - last_sweep_ms_) < interval_ms) return;  // the wall clock may go back
   last_sweep_ms_ = now_ms;
   auto due = pending_.due(now_ms, max_sweep, unused_timeout_ms);
@@ -228,7 +234,7 @@ void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::int6
 }
 
 void preparation::expire_overdue(std::int64_t now_ms, std::vector<prepared>& out) {
-  while (!overdue_.empty() && expiry_bytes_ < max_sweep_bytes && !budget.is_spent()) {
+  while (!overdue_.empty() && !is_held_ && expiry_bytes_ < max_sweep_bytes && !budget.is_spent()) {
     count_work(1);
     const auto bytes_before = pending_.pending_bytes();
     expire(overdue_.front(), now_ms, out);

@@ -156,6 +156,13 @@ class preparation {
                                   std::vector<prepared>& out);
   void hand_over(const request_view&, std::vector<prepared>& out);
 
+  // ---- prepare_hold.cpp
+  /// Whether the request is served during the hold. None of those becomes a transaction.
+  static bool passes_hold(const request_view&);
+  void change_hold(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
+  void write_hold(std::string data);
+  void set_own_znode(std::string_view path, std::string_view data);
+
   epoch_id epoch_id_to_write() const {
     return pending_.level() >= level_since("Transaction.epochId") ? drawn_epoch_id : 0;
   }
@@ -185,6 +192,7 @@ class preparation {
   std::shared_ptr<const extension::request_types> types_;
   std::size_t max_operations_ = SIZE_MAX;  ///< of a multi
   bool space_low_ = false;
+  bool is_held_ = false;  ///< the hold exists once all that is pending is applied
   growth_limit growth_;
   /// An enforced quota comes, goes or gets other limits. Only the database knows limits, and counts what is there for a new one: so
   /// requests wait until nothing is pending.

@@ -7,6 +7,7 @@
 #include "cluster/commit/connection.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/members/members_record.hpp"
+#include "cluster/tree/hold.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/levels.hpp"
@@ -120,7 +121,7 @@ err prepare_create(const operation& asked, const caller& who, overlay& pending, 
     txn.acl_room -= canonical.size();
   }
   auto path = sequential ? txn.keep(sequential_path(asked.path, parent.creates)) : asked.path;
-  if (!tree::valid_path(path)) return err::bad_arguments;
+  if (!tree::valid_path(path) || path == tree::hold_path) return err::bad_arguments;
   if (pending.look(path).exists) return err::node_exists;
   if (parent.ephemeral_owner != 0) return err::no_children_for_ephemerals;
   if (ephemeral && !fits_session(who.session, overlay::ephemeral_cost(path, acl), pending)) return err::quota_exceeded;

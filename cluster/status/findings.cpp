@@ -77,8 +77,8 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
   diagnose_memory(view, found);
   diagnose_configuration(view, found);
   diagnose_extensions(view, found);
-  diagnose_mirror(view, found);
   diagnose_backups(view, found);
+  diagnose_mirror(view, found);  // It may replace all other findings.
   for (auto& one : found) {
     const auto same =
         std::ranges::find_if(earlier, [&](const auto& old) { return old.id == one.id && old.node == one.node; });

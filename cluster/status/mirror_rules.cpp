@@ -1,5 +1,7 @@
 /// Findings about a live migration from ZooKeeper. No remedy has a command for ZooKeeper's servers, whose deployment is unknown.
 
+#include <algorithm>
+
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
@@ -62,8 +64,13 @@ finding zookeeper_is_back(const ensemble_view& view, node_id id) {
       "zookeeper-is-back", severity::critical, id,
       node_text(id) + " has seen a ZooKeeper leader since the cut-over; writes to ZooKeeper do not reach Troupe"};
   found.remedies.push_back(
-      {"Stop all ZooKeeper servers for good, and keep their files, which may have writes that Troupe lacks. Then "
-       "restart " +
+      {"If you have returned to ZooKeeper with an export, leave it running: stop all nodes at once, and keep them from "
+       "starting, for example with `systemctl disable troupe`.",
+       node_commands(view, id).stop()});
+  found.remedies.push_back(
+      {"If Troupe is to serve instead, ZooKeeper was started by mistake. Stop all ZooKeeper servers for good, and keep "
+       "their files, which may have writes that "
+       "Troupe lacks. Then restart " +
            node_text(id) + " to clear this finding.",
        node_commands(view, id).safe_restart()});
   found.remedies.push_back(
@@ -75,9 +82,39 @@ finding zookeeper_is_back(const ensemble_view& view, node_id id) {
   return found;
 }
 
+finding migration_hold(const ensemble_view& view) {
+  const node_commands node(view, command_node(view));
+  finding found{"migration-hold", severity::critical, 0,
+                "`troupe migrate back` holds all writes and new sessions until ZooKeeper serves its export"};
+  found.remedies.push_back(
+      {"To go on, start ZooKeeper on the export. This command exports again, and prints the steps.",
+       node.for_ensemble("migrate back --into=DIR")});
+  found.remedies.push_back({"To stay with Troupe, cancel the hold. ZooKeeper must never have run on the export.",
+                            node.for_ensemble("migrate back --cancel")});
+  return found;
+}
+
+finding returned_to_zookeeper() {
+  finding found{"returned-to-zookeeper", severity::critical, 0,
+                "the clients have returned to ZooKeeper, so these nodes serve none, not even after a restart"};
+  found.remedies.push_back(
+      {"Leave ZooKeeper running, and stop the nodes. To migrate again, empty their data directories first."});
+  return found;
+}
+
 }  // namespace
 
 void diagnose_mirror(const ensemble_view& view, std::vector<finding>& out) {
+  const auto is_reported = [&](mirror_problem problem) {
+    return std::ranges::any_of(view.nodes,
+                               [&](const auto& node) { return node.report && node.report->mirror == problem; });
+  };
+  if (is_reported(mirror_problem::returned)) {
+    // No other finding is worth a remedy, and those for a lost quorum would lead away from ZooKeeper.
+    out = {returned_to_zookeeper()};
+    return;
+  }
+  if (is_reported(mirror_problem::held)) out.push_back(migration_hold(view));
   for (const auto& node : view.nodes) {
     const auto problem = node.report ? node.report->mirror : mirror_problem::none;
     if (problem == mirror_problem::not_in_sync) out.push_back(mirror_not_in_sync(view, node.id));

@@ -20,7 +20,7 @@ namespace troupe::status {
 enum class node_role : std::uint8_t { unknown, looking, leader, follower, observer, standalone, read_only, mirror };
 
 /// The gravest problem of a node's live migration from ZooKeeper.
-enum class mirror_problem : std::uint8_t { none, not_in_sync, digest_differs, zookeeper_is_back };
+enum class mirror_problem : std::uint8_t { none, not_in_sync, digest_differs, zookeeper_is_back, held, returned };
 
 /// A learner as its leader sees it.
 enum class sync_state : std::uint8_t { unknown, catching_up, copying, in_sync, lagging };
@@ -167,6 +167,7 @@ struct node_report {
   bool is_complete() const { return !release.empty(); }
   /// It belongs to a working quorum. Read-only mode and mirroring do not count.
   bool has_leader() const { return role >= node_role::leader && role <= node_role::standalone; }
+  bool is_on_way_back() const { return mirror == mirror_problem::held || mirror == mirror_problem::returned; }
   bool leads() const { return role == node_role::leader || role == node_role::standalone; }
 };
 

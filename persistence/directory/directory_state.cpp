@@ -197,6 +197,7 @@ directory_state read_directory(const std::filesystem::path& directory, medium& o
           .last_order = read(last_order_file, &small_file::bytes),
           .mirror = read(mirror_file, &small_file::bytes),
           .mirror_source = read(mirror_source_file, &small_file::bytes),
+          .zookeeper_zxid = read(zookeeper_zxid_file, &small_file::bytes),
           .wants_resync = has(resync_file),
           .wants_recopy = has(recopy_file),
           .has_crashed = has(crash_file),

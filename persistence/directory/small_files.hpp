@@ -21,6 +21,7 @@ inline constexpr auto original_file = "log/original";
 inline constexpr auto reached_file = "log/reached";
 inline constexpr auto memory_file_name = "log/memory";
 inline constexpr auto listed_file = "log/listed";
+inline constexpr auto zookeeper_zxid_file = "log/zookeeper";
 inline constexpr auto crash_file = "log/crashed";
 inline constexpr auto repair_file = "recovering";
 inline constexpr auto suspicion_file = "suspect";

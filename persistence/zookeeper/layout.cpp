@@ -86,6 +86,15 @@ bool holds_zookeeper(const fs::path& directory) {
   return has_files(directory) || has_files(directory / "version-2");
 }
 
+zxid_t newest_file_zxid(const fs::path& directory) {
+  const auto folder = directory / "version-2";
+  zxid_t newest = 0;
+  if (!is_folder(folder)) return newest;
+  for (const auto* prefix : {"snapshot.", "log."})
+    for (const auto& file : files_of(folder, prefix)) newest = std::max(newest, file.zxid);
+  return newest;
+}
+
 file_list list_files(const server_files& files) {
   for (const auto& directory : {files.data, files.log})
     if (!directory.empty() && !is_folder(directory))

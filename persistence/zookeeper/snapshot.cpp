@@ -4,7 +4,8 @@
 
 #include <unordered_map>
 
-#include "cluster/tree/walk.hpp"
+#include "cluster/tree/export_pages.hpp"
+#include "schema/expiring.hpp"
 #include "schema/jute.hpp"
 
 namespace troupe::zookeeper {
@@ -70,6 +71,33 @@ class sealed_writer {
  public:
   jute::writer out{buffer_};
 };
+
+constexpr std::size_t session_bytes = 8 + 4;
+
+struct exported_znode {
+  std::string_view path;
+  std::string_view data;
+  bool has_null_data = false;
+  std::string_view acl;
+  std::string_view stat;
+};
+
+void for_each_exported(const std::vector<std::string>& pages, const std::function<void(const exported_znode&)>& visit) {
+  for (const auto& page : pages) {
+    jute::reader header(page);
+    const auto sessions = header.count(session_bytes);
+    jute::reader in(header.rest().substr(sessions * session_bytes));
+    while (!in.at_end()) {
+      exported_znode node;
+      node.path = in.ustring();
+      node.data = in.buffer(&node.has_null_data);
+      node.acl = in.buffer();
+      node.stat = in.buffer();
+      if (in.ok()) visit(node);
+    }
+    if (!header.ok() || !in.ok()) throw damaged("a page of the export is malformed");
+  }
+}
 
 }  // namespace
 
@@ -138,58 +166,52 @@ image read_snapshot(std::string_view bytes, const persistence::progress& told) {
   return out;
 }
 
-void write_snapshot(const tree::database& db, const std::function<void(std::string_view)>& piece,
-                    const persistence::progress& told) {
+snapshot_counts write_snapshot(const std::vector<std::string>& pages,
+                               const std::function<void(std::string_view)>& piece) {
+  snapshot_counts counts;
   sealed_writer file(piece);
   auto& out = file.out;
   out.i32(snapshot_magic);
   out.i32(snapshot_version);
   out.i64(snapshot_database);
-  out.i32(static_cast<std::int32_t>(db.session_count()));
-  db.for_each_session([&](session_id id, const tree::database::session_info& info) {
-    out.i64(id);
-    out.i32(info.timeout_ms);
-  });
+  jute::reader first(pages.at(0));
+  counts.sessions = first.count(session_bytes);
+  out.i32(static_cast<std::int32_t>(counts.sessions));
+  out.out() += first.rest().substr(0, counts.sessions * session_bytes);
 
-  std::unordered_map<const void*, std::int64_t> keys;
-  std::vector<tree::acl_ref> acls;
-  tree::walk(db, "/", [&](const std::string&, const tree::znode& node) {
-    const auto acl = db.acl_of(node);
-    if (acl && keys.try_emplace(acl.get(), static_cast<std::int64_t>(keys.size() + 1)).second) acls.push_back(acl);
+  std::unordered_map<std::string_view, std::int64_t> keys;
+  std::vector<std::string_view> acls;
+  for_each_exported(pages, [&](const exported_znode& node) {
+    if (!node.acl.empty() && keys.try_emplace(node.acl, std::ssize(acls) + 1).second) acls.push_back(node.acl);
   });
   out.i32(static_cast<std::int32_t>(acls.size()));
-  for (const auto& acl : acls) {
-    out.i64(keys.at(acl.get()));
-    zk::write(out, *acl);
+  for (const auto acl : acls) {
+    out.i64(keys.at(acl));
+    out.out() += acl;
   }
 
-  std::size_t written = 0;
-  tree::walk(db, "/", [&](const std::string& path, const tree::znode& node) {
-    told(written++, db.node_count());
-    const auto stat = db.stat_of(node);
-    const bool is_orphan = stat.ephemeral_owner != 0 && db.find_session(stat.ephemeral_owner) == nullptr;
-    if (is_orphan) return;  // its session has ended, and no transaction of ZooKeeper would delete it
-    out.ustring(path == "/" ? "" : path);
-    const auto data = db.data_of(node);
-    if (data.data() == nullptr)
+  for_each_exported(pages, [&](const exported_znode& node) {
+    out.ustring(node.path == "/" ? "" : node.path);
+    if (node.has_null_data)
       out.null_buffer();
     else
-      out.buffer(data);
-    const auto acl = db.acl_of(node);
-    out.i64(acl ? keys.at(acl.get()) : open_acl_key);
-    out.i64(stat.czxid);
-    out.i64(stat.mzxid);
-    out.i64(stat.ctime);
-    out.i64(stat.mtime);
-    out.i32(stat.version);
-    out.i32(db.creates_of(node));
-    out.i32(stat.aversion);
-    out.i64(tree::database::owner_of(node));
-    out.i64(stat.pzxid);
+      out.buffer(node.data);
+    out.i64(node.acl.empty() ? open_acl_key : keys.at(node.acl));
+    out.out() += node.stat;
     file.pass_on(piece_bytes);
+    constexpr std::size_t owner_offset = 4 * 8 + 3 * 4;
+    counts.ttls += is_ttl_owner(jute::reader(node.stat.substr(owner_offset)).i64()) ? 1 : 0;
+    ++counts.znodes;
   });
   out.ustring("/");
   file.seal();
+  return counts;
+}
+
+snapshot_counts write_snapshot(const tree::database& db, const std::function<void(std::string_view)>& piece) {
+  std::vector<std::string> pages;
+  for (tree::export_pages source; !source.at_end();) pages.push_back(source.next(db, piece_bytes));
+  return write_snapshot(pages, piece);
 }
 
 }  // namespace troupe::zookeeper

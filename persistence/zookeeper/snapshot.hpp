@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "base/progress.hpp"
 #include "cluster/tree/database.hpp"
@@ -19,8 +20,16 @@ image read_snapshot(std::string_view bytes, const persistence::progress& = persi
 /// One znode of a snapshot, after its path. `acls`: the index in the image of each key of the snapshot's table.
 znode_image read_znode(jute::reader&, const std::unordered_map<std::int64_t, std::uint32_t>& acls);
 
+struct snapshot_counts {
+  std::size_t sessions = 0;
+  std::size_t znodes = 0;
+  std::size_t ttls = 0;  ///< of the znodes
+};
+
 /// The same form as ZooKeeper 3.4 writes, which later ones read too. Hands over pieces of about a megabyte.
-void write_snapshot(const tree::database&, const std::function<void(std::string_view)>& piece,
-                    const persistence::progress& = persistence::no_progress);
+/// `pages` are those of cluster/tree/export_pages.hpp. Throws `damaged` if one is malformed.
+snapshot_counts write_snapshot(const std::vector<std::string>& pages,
+                               const std::function<void(std::string_view)>& piece);
+snapshot_counts write_snapshot(const tree::database&, const std::function<void(std::string_view)>& piece);
 
 }  // namespace troupe::zookeeper

@@ -21,6 +21,10 @@ constexpr std::array list{
     check_info{
         "old_site_fenced",
         "Nodes that reach a recovered member stop serving and keep their data. A drill or a clone fences nobody."},
+    check_info{
+        "one_side_writes",
+        "ZooKeeper starts on an export of `migrate back` that has every committed write, and Troupe commits none "
+        "after it."},
     check_info{"retired_stays_out", "A machine whose replacement is committed never serves again."},
     check_info{"one_content_per_zxid",
                "A zxid never stands for two contents, on whatever disk: nothing is delivered that "

@@ -36,7 +36,8 @@ void status_check::judge(const node& n, const status::ensemble_status& now) {
   const auto delay_ms = world_.set.link_timeout_ms + world_.set.slow_us / 1000 + msg::replication_state::period_ms;
   // A fenced site gives that as the reason, because the remedies of no-quorum would make a second ensemble.
   const bool reports_fence = std::ranges::any_of(now.findings, [](const auto& found) {
-    return found.id == "node-fenced" && found.level == status::severity::critical;
+    return (found.id == "node-fenced" || found.id == "returned-to-zookeeper") &&
+           found.level == status::severity::critical;
   });
   if (world_.now_ms() - undecided_ms_ > delay_ms && !reports_no_quorum && !reports_fence)
     world_.breach("status_is_true", "no node serves, but " + name + " does not report that");

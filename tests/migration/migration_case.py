@@ -26,9 +26,9 @@ class ZooKeeperEnsemble(zoo_servers.ZooKeeper):
 class MigrationCase(harness.CommandTest):
     passed = False
 
-    def start_zookeeper(self, lines="", flags=(), settings=None, size=3):
+    def start_zookeeper(self, lines="", flags=(), settings=None, size=3, servers=ZooKeeperEnsemble):
         """Also configures the Troupe nodes."""
-        self.zookeeper = ZooKeeperEnsemble(lines, flags, size)
+        self.zookeeper = servers(lines, flags, size)
         self.addCleanup(lambda: self.zookeeper.close(failed=not self.passed))
         self.troupe = MirrorNodes(self.zookeeper.quorum_ports, settings)
         self.addCleanup(lambda: self.troupe.close(failed=not self.passed))

@@ -22,7 +22,7 @@ def section(number):
     return re.search(r"^## %s\. .*?(?=^## )" % number, PAGE, re.M | re.S)[0]
 
 
-class Runbook(MigrationCase):
+class RunbookCase(MigrationCase):
     def localized(self, text):
         def address(found):
             ensemble = self.zookeeper if found[1] == "zk" else self.troupe
@@ -32,6 +32,20 @@ class Runbook(MigrationCase):
         text = text.replace("/etc/troupe/node.conf", self.troupe.path(1, "node.conf")).replace("/etc/troupe/", "%s/" % self.dir)
         return text.replace("super:PASSWORD", SUPERUSER).replace("ZooKeeper 3.8.0,", "ZooKeeper 3...,")
 
+    def run_troupe(self, command, expected):
+        program, *arguments = command.split()
+        self.assertEqual(program, "troupe")
+        # The nodes of the page have one client port, and those of the test have one host.
+        if arguments[0] == "migrate" and "--config-file" in command:
+            arguments.append("--server=" + self.troupe.connect)
+        done = subprocess.run([os.path.abspath(harness.EXECUTABLE), *arguments], cwd=self.dir, env=self.troupe.environment, text=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=150)
+        self.assertEqual(done.returncode, 0, command + "\n" + done.stdout)
+        unaligned = [re.sub(r" *\.\.\. *", "...", re.sub(" +", " ", line)) for line in expected]
+        self.assertRegex(re.sub(" +", " ", done.stdout), r"\A" + pattern_of(unaligned), command)
+
+
+class Runbook(RunbookCase):
     def configure_nodes(self):
         self.write("a secret of the nodes that is long enough\n", "secret").chmod(0o600)
         text = self.localized(re.search(r"```ini\n(.*?)```", section("2"), re.S)[1])
@@ -53,18 +67,6 @@ class Runbook(MigrationCase):
                 shutil.copytree(self.zookeeper.data(int(found[1])), self.dir / found[2])
             else:
                 self.run_troupe(self.localized(command), [self.localized(line) for line in expected])
-
-    def run_troupe(self, command, expected):
-        program, *arguments = command.split()
-        self.assertEqual(program, "troupe")
-        # The nodes of the page have one client port, and those of the test have one host.
-        if arguments[0] == "migrate" and "--config-file" in command:
-            arguments.append("--server=" + self.troupe.connect)
-        done = subprocess.run([os.path.abspath(harness.EXECUTABLE), *arguments], cwd=self.dir, env=self.troupe.environment, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=150)
-        self.assertEqual(done.returncode, 0, command + "\n" + done.stdout)
-        unaligned = [re.sub(r" *\.\.\. *", "...", re.sub(" +", " ", line)) for line in expected]
-        self.assertRegex(re.sub(" +", " ", done.stdout), r"\A" + pattern_of(unaligned), command)
 
     def migrate(self, cut_over, zoo_cfg):
         self.start_zookeeper(zoo_cfg)

@@ -466,3 +466,31 @@ TEST_CASE("the judge sees a wrong answer to a login, under a quota, and of a nod
   while (o.seed <= most_seeds && !needs_super_user()) ++o.seed;
   CHECK(o.seed <= most_seeds);
 }
+
+TEST_CASE("on the way back to ZooKeeper never do both sides accept writes, whatever dies at which step") {
+  std::map<std::string, std::uint64_t> counts;
+  for (std::uint64_t seed = 1; seed <= 80; ++seed) {
+    options o;
+    o.seed = seed;
+    o.voters = seed % 4 == 0 ? 5 : 3;
+    o.observers = seed % 5 == 0 ? 1 : 0;
+    o.faults_ms = 300;
+    o.super_user = true;
+    o.way_back = true;
+    const auto got = run(the_stage(), o);
+    CAPTURE(seed);
+    CAPTURE(got.what);
+    CHECK(got.good);
+    for (const auto& [what, count] : got.counts) counts[what] += count;
+  }
+  for (const std::string step :
+       {"the survey", "the hold", "the export", "the wait for ZooKeeper", "the release", "the cancel"}) {
+    CAPTURE(step);
+    CHECK(counts["way back: command killed in " + step] > 0);
+    CHECK(counts["way back: node struck in " + step] > 0);
+  }
+  for (const std::string outcome : {"returned", "cancelled", "command refused", "sessions kept"}) {
+    CAPTURE(outcome);
+    CHECK(counts["way back: " + outcome] > 0);
+  }
+}

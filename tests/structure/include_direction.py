@@ -65,7 +65,8 @@ ALLOWED = {
     "actors/mirror/protocol": "cluster cluster/tree cluster/commit cluster/zab persistence/store persistence/directory "
                               "persistence/zookeeper",
     "actors/operations/migration": "actors/zkclient cluster/tree cluster/commit cluster/members persistence/directory persistence/store persistence/zookeeper actors/mirror/protocol",
-    "actors/mirror": "cluster/* persistence/* actors/mirror/protocol actors actors/io actors/tls actors/zkclient actors/admin actors/config",
+    "actors/mirror": "cluster/* persistence/* actors/mirror/protocol actors actors/io actors/tls actors/zkclient actors/admin actors/config "
+                     "actors/operations/migration",
     "actors/node": "cluster/* persistence/* actors actors/core actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
                    "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror actors/mirror/protocol",
 

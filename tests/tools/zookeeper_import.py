@@ -71,7 +71,7 @@ class ZooKeeperImport(harness.CommandTest):
         for name in "COPY", "zk1-data", "zk2-data", "zk3-data":
             shutil.copytree(self.source, self.dir / name)
         (self.dir / "zk2-data/version-2/log.1").write_bytes(log((1, b"/a"), (2, b"/b"), (3, b"/newest")))
-        ours = {"DIR": self.dir / "rehearsal", "/var/lib/troupe": self.target, "/var/lib/zookeeper": self.dir / "back",
+        ours = {"DIR": self.dir / "rehearsal", "/var/lib/troupe": self.target,
                 "troupe up": "troupe up --base-port=%d" % harness.free_ports(3)}
 
         def follow(heading):
@@ -82,8 +82,10 @@ class ZooKeeperImport(harness.CommandTest):
         connect = follow("Before the migration").splitlines()[-1]
         self.assertEqual(harness.run("cli", "--server=" + connect, "ls /")[1], "[a, b, zookeeper]\n")
         self.assertIn("as of 0x3", follow("Steps"))
-        follow("Rollback to ZooKeeper")
-        exported, = (self.dir / "back/version-2").glob("snapshot.*")
+        for node in 1, 2, 3:
+            shutil.copytree(self.target, self.dir / f"t{node}-data")
+        follow("Offline export")
+        exported, = (self.dir / "export/version-2").glob("snapshot.*")
         self.assertIn(text(b"/newest"), exported.read_bytes())
 
     def test_a_directory_without_files_of_zookeeper_is_named(self):
@@ -317,6 +319,22 @@ class SeveralServers(ZooCfgTest):
         client = self.client(self.ports[3])
         self.assertEqual(sorted(client.get_children("/")), ["a", "b", "zookeeper"])
         self.assertGreater(client.set("/a", b"").mzxid >> 32, 7)
+
+    def test_an_import_is_not_served_once_zookeeper_has_written_beside_it(self):
+        self.server(1, 1, b"/a")
+        data, port = self.dir / "data-1", harness.free_ports(1)
+        self.assertEqual(harness.run("import", f"--zookeeper={data}", f"--into={data}/troupe")[0], 0)
+        later = data / "version-2/log.900000001"
+        for _ in "before the first start", "after it":
+            later.touch()
+            node = self.start_node(1, port, "")
+            self.assertEqual(node.wait(harness.PATIENCE_S), 2)
+            self.assertIn("ZooKeeper has run since", node.log.read_text())
+            later.unlink()
+            node = self.start_node(1, port, "")
+            self.wait_until_serving(node, port)
+            node.kill()
+            node.wait()
 
     def test_the_advice_of_a_node_names_the_log_directory(self):
         self.server(1, 1, b"/a")

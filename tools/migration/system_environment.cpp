@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "actors/config/zoo_cfg_translation.hpp"
+#include "actors/zkclient/four_letter_words.hpp"
 #include "actors/zkclient/requests.hpp"
 
 namespace troupe::migration {
@@ -154,6 +155,36 @@ zk::err remote_zookeeper::reconfig(const std::string& members, std::int64_t vers
 } catch (const zkclient::connection_lost& e) {
   probed_.reset();
   throw unreachable(e.what());
+}
+
+commit::way_back_answer remote_way_back::ask_node(const std::string& address, commit::way_back_order order) try {
+  auto options = nodes_.options_for(address);
+  options.reply_timeout_s = status_timeout_s;
+  if (!options.identities.empty()) {
+    order.scheme = options.identities.front().scheme;
+    order.secret = options.identities.front().credentials;
+  }
+  std::string frame;
+  jute::writer(frame).buffer(commit::encode(order));
+  const auto reply = zkclient::client::ask_once(std::move(options), frame);
+  auto answer = commit::decode_way_back_answer(jute::reader(reply).buffer());
+  if (!answer) throw unreachable(address + ": does not know this command");
+  return std::move(*answer);
+} catch (const zkclient::connection_lost& e) {
+  throw unreachable(e.what());
+}
+
+std::optional<endpoint> remote_way_back::find_listener(const std::string& servers) {
+  return zkclient::find_listener(parse_client_ports(servers));
+}
+
+std::vector<server_report> remote_way_back::ask_zookeeper(const std::string& servers) {
+  zkclient::client_options options;
+  options.servers = servers;
+  options.tls = zookeeper_tls_;
+  options.reply_timeout_s = 1;
+  remote_ports ports(std::move(options));
+  return survey_servers(ports);
 }
 
 void local_files::begin_reading() { stopped_.emplace(files_); }

@@ -2,6 +2,7 @@
 /// The real network, disk and clock of a cut-over.
 
 #include "actors/operations/migration/environment.hpp"
+#include "actors/operations/migration/way_back.hpp"
 #include "actors/zkclient/client.hpp"
 #include "tools/migration/stopped_servers.hpp"
 
@@ -54,6 +55,20 @@ class remote_zookeeper final : public zookeeper_access {
  private:
   zkclient::client_options options_;
   std::optional<remote_ports> probed_;
+};
+
+class remote_way_back final : public way_back_environment {
+ public:
+  remote_way_back(remote_nodes nodes, zkclient::client_options::tls_files zookeeper_tls)
+      : nodes_(std::move(nodes)), zookeeper_tls_(std::move(zookeeper_tls)) {}
+  std::vector<std::string> node_addresses() const override { return nodes_.addresses(); }
+  commit::way_back_answer ask_node(const std::string& address, commit::way_back_order) override;
+  std::optional<endpoint> find_listener(const std::string& servers) override;
+  std::vector<server_report> ask_zookeeper(const std::string& servers) override;
+
+ private:
+  remote_nodes nodes_;
+  zkclient::client_options::tls_files zookeeper_tls_;
 };
 
 class local_files final : public zookeeper_files {

@@ -16,11 +16,22 @@ constexpr std::int32_t default_request_bytes = 0xfffff;  ///< of jute.maxbuffer 
 constexpr std::int64_t default_id_base = 1000;           ///< of mirror-id-base
 constexpr std::size_t sha1_in_base64 = 28;
 
-/// In earlier releases an observer counts when a leader looks for its quorum.
-bool can_be_mirrored(const std::string& version) {
+std::array<int, 3> parse_version(const std::string& version) {
   std::array<int, 3> number{};
   char dot = 0;
   std::istringstream(version) >> number[0] >> dot >> number[1] >> dot >> number[2];
+  return number;
+}
+
+/// ZOOKEEPER-2590.
+bool checks_acl_of_exists(const server_report& server) {
+  const auto number = parse_version(server.version);
+  return number >= std::array{3, 9, 2} || (number >= std::array{3, 8, 4} && number < std::array{3, 9, 0});
+}
+
+/// In earlier releases an observer counts when a leader looks for its quorum.
+bool can_be_mirrored(const std::string& version) {
+  const auto number = parse_version(version);
   return (number >= std::array{3, 4, 13} && number < std::array{3, 5, 0}) ||
          (number >= std::array{3, 5, 4} && number < std::array{3, 10, 0});
 }
@@ -190,6 +201,12 @@ advice advise(const ensemble_survey& survey, const std::optional<node_settings>&
   advise_on_settings(survey, node, out);
   if (!survey.tree) return out;
   advise_on_tree(*survey.tree, out);
+  if (survey.tree->restricted != 0 && !std::ranges::all_of(survey.servers, checks_acl_of_exists))
+    out.warnings.push_back(
+        "not every client may read " + survey.tree->restricted_path +
+        " (znodes of this kind: " + std::to_string(survey.tree->restricted) +
+        "). This ZooKeeper answers `exists` without that permission, but Troupe answers NOAUTH, as ZooKeeper 3.8.4 and "
+        "3.9.2 do. Curator's creatingParentsIfNeeded then fails below such a znode: give its clients READ on it");
   advise_on_size(*survey.tree, node, out);
   return out;
 }

@@ -11,6 +11,7 @@ namespace troupe::migration {
 struct advice {
   std::vector<std::string> facts;
   std::vector<std::string> settings;   ///< what the Troupe nodes or the operator need
+  std::vector<std::string> warnings;   ///< what may break clients
   std::vector<std::string> obstacles;  ///< none: the mirror can start
 };
 

@@ -172,6 +172,8 @@ std::string why_no_able_majority(const ensemble_view& view, const check_names& s
 std::string problem_of(const ensemble_view& view, const check_names& skipped) {
   if (!view.has_left_zookeeper()) return check_readiness(view, false, skipped).problem();
   for (const auto& node : view.nodes)
+    if (node.status && !node.problem.empty()) return node.problem;
+  for (const auto& node : view.nodes)
     if (node.status && node.status->zookeeper_is_back)
       return "ZooKeeper has had a leader since the cut-over, and its clients' writes do not reach Troupe: stop its "
              "servers "

@@ -37,6 +37,12 @@ void note_znode(const zkclient::walked_znode& znode, tree_survey& to) {
   const auto& stat = znode.stat;
   ++to.znodes;
   to.path_bytes += path.size();
+  const auto lets_all_read = [](const zk::acl& entry) {
+    return entry.who.scheme == "world" && (entry.perms & zk::perm::read) != 0;
+  };
+  const bool is_public =
+      znode.error == zk::err::ok && std::ranges::any_of(zkclient::or_open_acl(znode.line.acl), lets_all_read);
+  if (!is_public && to.restricted++ == 0) to.restricted_path = path;
   if (znode.error != zk::err::ok) {
     ++to.unreadable;
     note_acl(path, znode.line.acl, to);  // The ACL may be readable although the children are not.
@@ -50,27 +56,12 @@ void note_znode(const zkclient::walked_znode& znode, tree_survey& to) {
   to.largest_path = path;
 }
 
-server_report ask_server(zookeeper_ports& ports, const std::string& address) {
+server_report ask_server(zookeeper_ports& ports, const std::string& address) try {
+  return parse_srvr(address, ports.ask_word(address, "srvr"));
+} catch (const unreachable& e) {
   server_report out;
   out.address = address;
-  std::string answer;
-  try {
-    answer = ports.ask_word(address, "srvr");
-  } catch (const unreachable& e) {
-    out.problem = e.what();
-    return out;
-  }
-  out.mode = srvr_field(answer, "Mode: ");
-  if (out.mode.empty()) {
-    out.problem = address + ": " + answer.substr(0, answer.find('\n'));
-    return out;
-  }
-  const auto version = srvr_field(answer, "Zookeeper version: ");
-  out.version = version.substr(0, version.find_first_of("-,"));
-  out.is_troupe = version.find("-troupe") != std::string::npos;
-  out.zxid = parse_java_number(srvr_field(answer, "Zxid: ")).value_or(0);
-  out.znodes = parse_java_number(srvr_field(answer, "Node count: ")).value_or(0);
-  out.connections = std::max<std::int64_t>(parse_java_number(srvr_field(answer, "Connections: ")).value_or(0) - 1, 0);
+  out.problem = e.what();
   return out;
 }
 
@@ -90,6 +81,23 @@ void survey_settings(zookeeper_ports& ports, ensemble_survey& to) {
 }
 
 }  // namespace
+
+server_report parse_srvr(const std::string& address, const std::string& answer) {
+  server_report out;
+  out.address = address;
+  out.mode = srvr_field(answer, "Mode: ");
+  if (out.mode.empty()) {
+    out.problem = address + ": " + answer.substr(0, answer.find('\n'));
+    return out;
+  }
+  const auto version = srvr_field(answer, "Zookeeper version: ");
+  out.version = version.substr(0, version.find_first_of("-,"));
+  out.is_troupe = version.find("-troupe") != std::string::npos;
+  out.zxid = parse_java_number(srvr_field(answer, "Zxid: ")).value_or(0);
+  out.znodes = parse_java_number(srvr_field(answer, "Node count: ")).value_or(0);
+  out.connections = std::max<std::int64_t>(parse_java_number(srvr_field(answer, "Connections: ")).value_or(0) - 1, 0);
+  return out;
+}
 
 std::vector<server_report> survey_servers(zookeeper_ports& ports) {
   std::vector<server_report> reports;

@@ -33,6 +33,8 @@ struct tree_survey {
   std::uint64_t data_bytes = 0;
   std::uint64_t path_bytes = 0;
   std::uint64_t unreadable = 0;  ///< znodes whose ACL or children we may not read
+  std::uint64_t restricted = 0;  ///< znodes that not every client may read
+  std::string restricted_path;   ///< the first of them
   std::int32_t largest_bytes = 0;
   std::string largest_path;
   std::map<std::string, std::string> schemes;  ///< of ACLs, each with a znode that uses it
@@ -78,6 +80,7 @@ class zookeeper_ports {
   virtual zk::err reconfig(const std::string& members, std::int64_t version) = 0;
 };
 
+server_report parse_srvr(const std::string& address, const std::string& answer);
 std::vector<server_report> survey_servers(zookeeper_ports&);
 
 /// The answer to `cons`; nothing if the server does not allow that word. Throws unreachable.

@@ -73,10 +73,16 @@ bool authenticator::take_mirror_order(connection& client, std::string_view frame
   jute::reader in(frame.substr(mirror_order_magic.size()));
   const auto scheme = in.ustring();
   const auto secret = in.buffer();
-  if (in.ok() && !scheme.empty()) audit_.record_login(client, scheme, authenticate(client, scheme, secret, fx), fx);
+  const bool is_superuser = log_in_for_order(client, in.ok() ? scheme : "", secret, fx);
   client.phase = connection::state::closing;
-  fx.mirror_orders.push_back({client.id, has_superuser_identity(client), std::string(frame)});
+  fx.mirror_orders.push_back({client.id, is_superuser, std::string(frame)});
   return true;
+}
+
+bool authenticator::log_in_for_order(connection& client, std::string_view scheme, std::string_view secret,
+                                     effects& fx) {
+  if (!scheme.empty()) audit_.record_login(client, scheme, authenticate(client, scheme, secret, fx), fx);
+  return has_superuser_identity(client);
 }
 
 bool authenticator::authenticate(connection& client, std::string_view scheme, std::string_view secret,

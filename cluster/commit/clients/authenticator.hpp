@@ -24,6 +24,8 @@ class authenticator {
   void on_certificate(connection&, std::string_view subject, effects&);
   /// If the connection's first frame is an order of `troupe migrate`: checks its credentials, passes it on, and returns true.
   bool take_mirror_order(connection&, std::string_view frame, effects&);
+  /// Checks the credentials of an order, which may be empty. Returns whether its sender is a superuser.
+  bool log_in_for_order(connection&, std::string_view scheme, std::string_view secret, effects&);
 
   /// Whether the connection has an identity of one of the enforced schemes. True if none is enforced.
   bool is_authenticated(const connection& client) const {

@@ -30,7 +30,7 @@ void session_opener::on_members(const zab::membership& now) {
 
 void session_opener::on_connect_request(connection& client, std::string_view frame, effects& fx) {
   const auto request = decode_connect(frame, on_actor_port(client.id));
-  if (!request) return connections_.close(client, fx);
+  if (!request || replica_.has_returned()) return connections_.close(client, fx);
   // A node with the key `mirror` admits connections without a leader, but only for the orders of `troupe migrate`.
   if (service_.current_role == role::looking && !service_.read_only) return connections_.close(client, fx);
   if (service_.read_only && !request->read_only)

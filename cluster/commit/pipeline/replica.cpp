@@ -1,6 +1,7 @@
 #include "cluster/commit/pipeline/replica.hpp"
 
 #include <algorithm>
+#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -17,6 +18,25 @@ void replica::apply(zxid_t zxid, wire::Transaction::Reader transaction, std::vec
   check_level();
   if (applied_member_change()) configured_members_.clear();
   if (!child_names_.empty()) update_child_names();
+  if (hold_ || (!applied_.empty() && applied_.front().path == tree::hold_path)) update_hold();
+}
+
+void replica::update_hold() {
+  hold_ = tree::find_hold(*db_);
+  held_members_.clear();
+  if (!hold_) return;
+  std::string_view own = configured_members_;
+  if (const auto* config = db_->find(members::config_path); own.empty() && config != nullptr)
+    own = db_->data_of(*config);
+  if (own.find(';') == std::string_view::npos) return;  // Curator keeps its connect string.
+  std::istringstream servers(hold_->servers);
+  int id = 1'000;
+  for (std::string server; std::getline(servers, server, ',');) {
+    // Only the client address is true. Java's parser needs two different ports before it.
+    held_members_ += "server." + std::to_string(++id) + "=" + server.substr(0, server.rfind(':'));
+    held_members_ += ":2888:3888:observer;" + server + "\n";
+  }
+  held_members_ += own;
 }
 
 bool replica::applied_member_change() const {
@@ -35,6 +55,7 @@ void replica::replace(std::unique_ptr<tree::database> database) {
   db_ = std::move(database);
   check_level();
   child_names_.clear();
+  update_hold();
 }
 
 void replica::check_level() const {
@@ -53,6 +74,7 @@ void replica::on_members(const zab::membership& now) {
   auto without_clients = now;
   for (auto& member : without_clients.members) member.clients = {};
   mirror_members_ = members::to_config(without_clients);
+  update_hold();
 }
 
 void replica::on_tick(std::vector<tree::tree_sum>& sums) {

@@ -10,6 +10,7 @@
 #include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/tree/database.hpp"
+#include "cluster/tree/hold.hpp"
 #include "cluster/tree/tree_sum.hpp"
 
 namespace troupe::commit {
@@ -17,7 +18,9 @@ namespace troupe::commit {
 class replica {
  public:
   /// `known`: the highest feature level of this release.
-  replica(std::unique_ptr<tree::database> database, level_t known) : db_(std::move(database)), known_level_(known) {}
+  replica(std::unique_ptr<tree::database> database, level_t known) : db_(std::move(database)), known_level_(known) {
+    update_hold();
+  }
 
   tree::database& db() { return *db_; }
   const tree::database& db() const { return *db_; }
@@ -26,7 +29,13 @@ class replica {
   namespace_traffic& traffic() { return traffic_; }
   /// The data of /zookeeper/config as long as the membership was never changed. Empty if the tree has the data.
   /// A mirror lists no client addresses: Curator would adopt them, and could not return to ZooKeeper.
-  std::string_view configured_members() const { return mirrors_ ? mirror_members_ : configured_members_; }
+  /// During a hold, a list with client addresses also has ZooKeeper's, or Curator would never find those servers.
+  std::string_view configured_members() const {
+    if (mirrors_) return mirror_members_;
+    return held_members_.empty() ? configured_members_ : held_members_;
+  }
+  const std::optional<tree::hold>& hold() const { return hold_; }
+  bool has_returned() const { return hold_ && hold_->has_returned; }
   void set_mirroring(bool mirrors) { mirrors_ = mirrors; }
 
   /// Throws std::runtime_error if the transaction raises the ensemble to a feature level that this release lacks.
@@ -44,6 +53,7 @@ class replica {
  private:
   void check_level() const;
   void update_child_names();
+  void update_hold();
 
   std::unique_ptr<tree::database> db_;
   level_t known_level_;
@@ -52,6 +62,8 @@ class replica {
   namespace_traffic traffic_;
   std::string configured_members_;
   std::string mirror_members_;
+  std::optional<tree::hold> hold_;
+  std::string held_members_;
   bool mirrors_ = false;
   zxid_t zxid_at_last_tick_ = 0;
 };

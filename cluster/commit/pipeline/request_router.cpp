@@ -19,10 +19,10 @@ constexpr std::uint64_t turns_per_step = 16;
 constexpr std::uint64_t queued_reads_divisor = 4;
 constexpr std::size_t deferred_frame_overhead_bytes = 64;
 
-bool is_ping_request(std::string_view frame) {
+bool is_request_of(zk::op op, std::string_view frame) {
   jute::reader in(frame);
   in.i32();  // xid
-  return static_cast<zk::op>(in.i32()) == zk::op::ping && in.ok();
+  return static_cast<zk::op>(in.i32()) == op && in.ok();
 }
 
 /// The other local requests concern only the connection's watches and identities.
@@ -55,7 +55,8 @@ bool would_overtake_refused_write(const connection& client, std::string_view fra
 
 bool request_router::is_blocked(const connection& client) const {
   return service_.awaits_leader || client.phase == connection::state::connecting || client.awaits_kerberos ||
-         client.is_held || client.awaits_memory || client.queued_read_work > budget_.units() / queued_reads_divisor;
+         client.is_held || client.awaits_cancel || client.awaits_memory ||
+         client.queued_read_work > budget_.units() / queued_reads_divisor;
 }
 
 bool request_router::is_linearizable_read(const connection& client, zk::op op, std::string_view body) const {
@@ -100,8 +101,9 @@ void request_router::refuse_linearizable_read(connection& client, std::int32_t x
 void request_router::on_frame(connection& client, std::string_view frame, effects& fx) {
   const bool overtakes = !client.deferred_frames.empty();
   if (client.phase == connection::state::closing) return;
-  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_read(client, frame, arrival_now()) &&
-      !to_.memory.hold(client, frame, fx)) {
+  if (client.phase == connection::state::fresh && to_.returning.take_order(client, frame, fx)) return;
+  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_write(client, frame, fx) &&
+      !hold_read(client, frame, arrival_now()) && !to_.memory.hold(client, frame, fx)) {
     const auto verdict = to_.tenants.admit(client, frame, fx);
     if (verdict == throttle::verdict::pass) return route(client, frame, fx);
     if (verdict == throttle::verdict::closed) return;
@@ -110,8 +112,10 @@ void request_router::on_frame(connection& client, std::string_view frame, effect
     return;  // it does not wait for a leader
   if (client.phase != connection::state::open) return defer(client, frame, fx);
   sessions_.touch(client);
+  if (client.awaits_cancel && is_request_of(zk::op::close_session, frame)) return connections_.close(client, fx);
   // The credentials that a ping needs may be among the deferred frames.
-  if (!is_ping_request(frame) || !to_.authentication.is_authenticated(client)) return defer(client, frame, fx);
+  if (!is_request_of(zk::op::ping, frame) || !to_.authentication.is_authenticated(client))
+    return defer(client, frame, fx);
   const auto zxid = overtakes ? zxid_of_overtaking_ping : replica_.zxid();
   connections_.send_status(client, zk::xid_ping, zxid, zk::err::ok, after_reply::keep_open, fx);
 }
@@ -200,8 +204,8 @@ void request_router::defer(connection& client, std::string_view frame, effects& 
 
 bool request_router::may_route_first(connection& client, effects& fx) {
   const auto& first = client.deferred_frames.front();
-  return !is_blocked(client) && !hold_read(client, first.bytes, first.arrival) &&
-         !to_.memory.hold(client, first.bytes, fx);
+  return !is_blocked(client) && !hold_write(client, first.bytes, fx) &&
+         !hold_read(client, first.bytes, first.arrival) && !to_.memory.hold(client, first.bytes, fx);
 }
 
 void request_router::route_first(connection& client, effects& fx) {
@@ -221,6 +225,7 @@ void request_router::resume(connection& client, effects& fx) {
     const bool had_its_turn = work_done() - work_before > budget_.units() / turns_per_step;
     if (had_its_turn || budget_.is_spent()) return connections_.schedule(*open);
     auto& next = open->deferred_frames.front();
+    if (hold_write(*open, next.bytes, fx)) return;
     if (hold_read(*open, next.bytes, next.arrival) || to_.memory.hold(*open, next.bytes, fx)) return;
     if (to_.tenants.admit(*open, next.bytes, fx) != throttle::verdict::pass) return;
     route_first(*open, fx);

@@ -18,6 +18,7 @@
 #include "cluster/commit/pipeline/proposal_wait.hpp"
 #include "cluster/commit/pipeline/read_barrier.hpp"
 #include "cluster/commit/pipeline/reply_sequencer.hpp"
+#include "cluster/commit/pipeline/way_back.hpp"
 #include "cluster/commit/pipeline/write_submitter.hpp"
 #include "cluster/commit/tenants/throttle.hpp"
 
@@ -36,6 +37,7 @@ class request_router {
     proposal_wait& proposals;
     throttle& tenants;
     memory_wait& memory;
+    way_back& returning;
   };
 
   request_router(const service_state& service, const replica& state, connection_table& connections,
@@ -65,6 +67,10 @@ class request_router {
   /// Holds the connection and returns true if the frame is a read or a ConnectRequest that has to wait for a fresher tree.
   /// Also returns true for a write that has to wait for a read behind an `ask`.
   bool hold_read(connection&, std::string_view frame, frame_arrival);
+  /// The same for a write during the hold of `troupe migrate back`.
+  bool hold_write(connection& client, std::string_view frame, effects& fx) {
+    return replica_.hold() && to_.returning.delays(client, frame, fx);
+  }
   bool hold_connect_request(connection&, std::string_view frame);
   bool is_linearizable_read(const connection&, zk::op, std::string_view body) const;
   void refuse_linearizable_read(connection&, std::int32_t xid, effects&);

@@ -61,8 +61,8 @@ void write_completer::release_first_outcome(effects& fx) {
   auto* client = entry.conn ? connections_.find(entry.conn) : nullptr;
   if (!client) return;  // disconnected meanwhile
   const auto& request = queued_request(*client, entry.number, outcome.id);
-  if (request.op == zk::op::create_session) return complete_session_request(*client, entry.number, outcome.error, fx);
   if (outcome.error == zk::err::session_moved) return connections_.close(*client, fx);
+  if (request.op == zk::op::create_session) return complete_session_request(*client, entry.number, outcome.error, fx);
   const auto call = call_reply_form_of(request);
   // The handler of a call may fail with the same code, and a membership change must not begin hours after it was asked for.
   const bool lacks_room = outcome.error == zk::err::system_error && !call && request.op != zk::op::reconfig;

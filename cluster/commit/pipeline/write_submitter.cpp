@@ -24,11 +24,15 @@ bool write_submitter::submit(connection& client, waiting&& request, std::string_
 }
 
 std::uint64_t write_submitter::submit_own_sync(effects& fx) {
-  const auto id = pending_.reserve_id();
-  const auto nobody = std::make_shared<const tree::credentials>();
   std::string body;
   jute::writer(body).ustring("/");
-  send_to_leader({settings_.self, id, 0, zk::op::sync, body, *nobody}, 0, nobody, fx);
+  return submit_own(zk::op::sync, body, fx);
+}
+
+std::uint64_t write_submitter::submit_own(zk::op op, std::string_view body, effects& fx) {
+  const auto id = pending_.reserve_id();
+  const auto nobody = std::make_shared<const tree::credentials>();
+  send_to_leader({settings_.self, id, 0, op, body, *nobody}, 0, nobody, fx);
   return id;
 }
 

@@ -29,6 +29,8 @@ class write_submitter {
   bool submit(connection&, waiting&& request, std::string_view body, effects&);
   /// Sends a sync that belongs to no connection, and returns its id. It is not resent to a new leader.
   std::uint64_t submit_own_sync(effects&);
+  /// The same for any request.
+  std::uint64_t submit_own(zk::op, std::string_view body, effects&);
   /// Sends a queued write to the leader again.
   void resend(std::uint64_t id, session_id, const waiting& request, effects&);
   /// Leading: a follower has forwarded a write.

@@ -229,6 +229,10 @@ TEST_CASE("under load all positions are those that the leader knew at one moment
 
 TEST_CASE("each problem of a live migration is a finding") {
   scene s;
+  s.report(2).mirror = mirror_problem::held;
+  CHECK(s.ids() == names{"migration-hold"});
+  s.report(2).mirror = mirror_problem::returned;
+  CHECK(s.ids() == names{"returned-to-zookeeper"});
   s.report(2).mirror = mirror_problem::zookeeper_is_back;
   CHECK(s.ids() == names{"zookeeper-is-back"});
   for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;

@@ -121,4 +121,14 @@ TEST_CASE("The advice compares settings and memory, and warns of local sessions 
   CHECK(has_line_with(found.obstacles, "server id 255"));
 }
 
+TEST_CASE("The advice warns of unreadable znodes if ZooKeeper does not check the ACL in exists") {
+  partly_locked_tree tree;
+  for (const auto& [version, warns] : std::map<std::string, bool>{
+           {"3.4.14", true}, {"3.8.3", true}, {"3.8.4", false}, {"3.9.1", true}, {"3.9.2", false}}) {
+    auto survey = surveyed(version.c_str());
+    survey.tree = survey_tree(tree, persistence::no_progress);
+    CHECK(has_line_with(advise(survey).warnings, "may read /locked") == warns);
+  }
+}
+
 }  // namespace troupe::migration

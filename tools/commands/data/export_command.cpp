@@ -1,22 +1,23 @@
 /// `troupe export`: data for elsewhere.
 
+#include <algorithm>
 #include <iostream>
 #include <memory>
 
 #include "actors/mirror/protocol/note.hpp"
 #include "actors/operations/data/subtree.hpp"
+#include "cluster/tree/hold.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/tree/walk.hpp"
 #include "persistence/directory/stopped_directory.hpp"
-#include "persistence/store/new_file.hpp"
 #include "persistence/zookeeper/files.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
-#include "schema/expiring.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/znode_line.hpp"
+#include "tools/commands/data/zookeeper_export.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 
 namespace troupe::tools {
@@ -26,16 +27,11 @@ namespace fs = std::filesystem;
 namespace {
 
 struct export_options {
-  fs::path data, zookeeper;
+  std::vector<fs::path> data;
+  fs::path zookeeper;
   ensemble_options ensemble;
   std::string path = "/";
 };
-
-void write_text(const fs::path& name, const std::string& text) {
-  persistence::new_file file(name);
-  file.write(text);
-  file.finish();
-}
 
 std::unique_ptr<tree::database> newest_tree(persistence::stopped_directory& from) {
   return while_reading("reading the data", [&](const auto& told) { return from.tree_at(from.last(), told); });
@@ -48,14 +44,44 @@ void warn_of_mirror(const fs::path& data, const zab::log_state& log) {
            "ZooKeeper's own files, or after a cut-over the data of Troupe's last leader");
 }
 
-void warn_of_ttls(const tree::database& db) {
-  std::size_t ttls = 0;
-  tree::walk(db, "/", [&](const std::string&, const tree::znode& node) {
-    ttls += is_ttl_owner(tree::database::owner_of(node));
+struct exported_node {
+  fs::path path;
+  std::unique_ptr<persistence::stopped_directory> data;
+  persistence::directory_state files;
+};
+
+/// The newest history first, as an election would choose it.
+std::vector<exported_node> rank_nodes(const std::vector<fs::path>& directories) {
+  std::vector<exported_node> nodes;
+  for (const auto& path : directories) {
+    exported_node node{path, std::make_unique<persistence::stopped_directory>(path), persistence::read_directory(path)};
+    for (const auto& other : nodes) {
+      const auto ours = *node.files.ensemble_id;
+      const auto theirs = *other.files.ensemble_id;
+      if (ours != 0 && theirs != 0 && ours != theirs)
+        throw usage_error(other.path.string() + " and " + path.string() +
+                          " belong to different ensembles: name the nodes of one");
+    }
+    nodes.push_back(std::move(node));
+  }
+  std::ranges::stable_sort(nodes, std::greater<>(), [](const exported_node& node) {
+    return std::pair(node.data->log_state().current_epoch, node.data->last());
   });
-  if (ttls == 0) return;
-  complain(counted(ttls, "znode") +
-           " with a TTL: put extendedTypesEnabled=true into zoo.cfg, or ZooKeeper deletes them at startup");
+  return nodes;
+}
+
+/// The export goes on, because the other disks may be lost.
+void warn_unless_quorum(const std::vector<exported_node>& nodes) {
+  std::vector<node_id> ids;
+  for (const auto& node : nodes)
+    if (const auto& owner = *node.files.owner; owner && std::ranges::count(ids, owner->node) == 0)
+      ids.push_back(owner->node);
+  const auto& newest = nodes.front().files;
+  const auto& members = *newest.members;
+  if (members ? members->quorum(ids) : !*newest.origin || newest.is_unassigned()) return;
+  complain(
+      "these are not the data directories of a majority of the voters, so acknowledged writes may be missing, even "
+      "from the last leader's. Repeat --data for a copy of each other node's directory");
 }
 
 int export_zookeeper(const export_options& o) {
@@ -63,24 +89,28 @@ int export_zookeeper(const export_options& o) {
     throw usage_error("export: --data=DATA-DIR is missing: name the data directory of a stopped node");
   if (zookeeper::holds_zookeeper(o.zookeeper))
     throw usage_error(o.zookeeper.string() + ": already contains ZooKeeper data; name an empty dataDir");
-  persistence::stopped_directory from(o.data);
-  warn_of_mirror(o.data, from.log_state());
-  const auto tree = newest_tree(from);
-  const auto folder = o.zookeeper / "version-2";
-  fs::create_directories(folder);
+  const auto nodes = rank_nodes(o.data);
   // The next leader's epoch is above all that clients have seen.
-  const auto epoch = std::to_string(from.log_state().accepted_epoch);
-  const auto name = folder / ("snapshot." + persistence::zxid_text(from.last()).substr(2));
-  with_progress("writing", [&](const auto& told) {
-    persistence::new_file snapshot(name);
-    zookeeper::write_snapshot(
-        *tree, [&](std::string_view piece) { snapshot.write(piece); }, told);
-    for (const auto* file : {"acceptedEpoch", "currentEpoch"}) write_text(folder / file, epoch);
-    snapshot.finish();
-  });
-  std::cout << name.string() << ": " << counted(tree->node_count(), "znode") << ", "
-            << counted(tree->session_count(), "session") << "\n";
-  warn_of_ttls(*tree);
+  epoch_t epoch = 0;
+  for (const auto& node : nodes) {
+    epoch = std::max(epoch, node.data->log_state().accepted_epoch);
+    if (nodes.size() > 1)
+      std::cout << node.path.string() << ": epoch " << node.data->log_state().current_epoch << ", last zxid "
+                << persistence::zxid_text(node.data->last())
+                << (&node == nodes.data() ? " (the newest history)\n" : "\n");
+  }
+  auto& from = *nodes.front().data;
+  warn_of_mirror(nodes.front().path, from.log_state());
+  warn_unless_quorum(nodes);
+  const auto tree = newest_tree(from);
+  const auto hold = tree::find_hold(*tree);
+  if (hold && hold->has_returned)
+    complain("ZooKeeper has served this data before, and its own files may have later writes");
+  // Nodes that come back with their hold recognize this export too.
+  write_zookeeper_files(o.zookeeper, hold ? hold->export_zxid() : from.last(), hold ? hold->export_epoch : epoch,
+                        [&](const auto& piece) { return zookeeper::write_snapshot(*tree, piece); });
+  std::cout << "Before you start ZooKeeper, keep every node from starting again, or both sides will accept writes: run "
+               "`systemctl disable troupe`, or remove the containers, and rename the data directories.\n";
   return 0;
 }
 
@@ -107,8 +137,8 @@ int export_lines(const export_options& o) {
     for (const auto& [path, line] : found.znodes) print_znode(line, children.contains(path) ? children[path] : 0);
     ephemerals = found.ephemerals;
   } else {
-    persistence::stopped_directory from(o.data);
-    warn_of_mirror(o.data, from.log_state());
+    persistence::stopped_directory from(o.data.front());
+    warn_of_mirror(o.data.front(), from.log_state());
     const auto tree = newest_tree(from);
     if (tree->find(o.path) == nullptr) throw std::runtime_error(o.path + ": there is no such znode");
     const auto is_exported = [&](const std::string& path, const tree::znode& node) {
@@ -133,6 +163,7 @@ int export_lines(const export_options& o) {
 
 int export_command(const export_options& o) {
   if (!o.zookeeper.empty()) return export_zookeeper(o);
+  if (o.data.size() > 1) throw usage_error("export: only --zookeeper takes several --data");
   if (o.data.empty() != o.ensemble.is_named())
     throw usage_error(
         "export: give either --server=HOST:PORT (a running ensemble) or --data=DATA-DIR (a stopped node)");
@@ -147,7 +178,11 @@ run_command add_export(CLI::App& app) {
       app.add_subcommand("export",
                          "Prints a subtree as lines of JSON, for `troupe import`, scripts and version control. Or\n"
                          "writes the data of a stopped node as a snapshot that ZooKeeper starts from.");
-  command->add_option("--data", options->data, "the data-dir of a stopped node")->type_name("DATA-DIR");
+  command
+      ->add_option("--data", options->data,
+                   "the data-dir of a stopped node; with --zookeeper, repeat it for a majority of the voters")
+      ->type_name("DATA-DIR")
+      ->allow_extra_args(false);
   command->add_option("--zookeeper", options->zookeeper, "the dataDir of a server that has no data yet")
       ->type_name("DIR");
   options->ensemble.add_to(*command);

@@ -14,6 +14,7 @@
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
+#include "tools/commands/data/migrate_back.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/migration/status_text.hpp"
 #include "tools/migration/system_environment.hpp"
@@ -26,6 +27,7 @@ struct migrate_options {
   ensemble_options nodes;
   ensemble_options zookeeper;
   zookeeper_directories stopped;
+  way_back_options back;
   bool skips_znodes = false;
   bool guided = false;
   bool is_dry_run = false;
@@ -131,8 +133,11 @@ int check_zookeeper(const migrate_options& o) {
   const auto advice = migration::advise(while_reading("reading znodes", survey), node);
   for (const auto& fact : advice.facts) std::cout << fact << "\n";
   print_section("For the Troupe nodes:", advice.settings);
+  print_section("Warnings:", advice.warnings);
   print_section("In the way:", advice.obstacles);
-  if (advice.obstacles.empty()) std::cout << "Nothing stands in the way of a live migration.\n";
+  if (advice.obstacles.empty())
+    std::cout << (advice.warnings.empty() ? "Nothing stands in the way of a live migration.\n"
+                                          : "A live migration is possible, but see the warnings first.\n");
   return advice.obstacles.empty() ? 0 : 1;
 }
 
@@ -203,6 +208,14 @@ int cut_over(const migrate_options& o) try {
   return 0;
 } catch (const migration::refused& e) {
   throw usage_error(e.what());
+}
+
+int return_to_zookeeper(const migrate_options& o) {
+  migration::remote_way_back env(mirror_nodes_of(o), o.zookeeper.tls);
+  auto options = o.back;
+  options.servers = o.zookeeper.servers;
+  migrate_back(env, options);
+  return 0;
 }
 
 int request_recopy(const migrate_options& o) {
@@ -319,21 +332,39 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
       ->check(CLI::Range(1, 65000));
 }
 
+CLI::App* add_migrate_back(CLI::App& parent, migrate_options& o) {
+  auto* command = parent.add_subcommand("back",
+                                        "Returns to ZooKeeper: holds all writes, exports the data, and releases the\n"
+                                        "clients when ZooKeeper serves it. It can be interrupted and run again.");
+  o.nodes.add_to(*command);
+  add_zookeeper_options(*command, o.zookeeper);
+  command->add_option("--into", o.back.into, "an empty directory for the export")->type_name("DIR");
+  command->add_flag("--no-wait", o.back.no_wait, "exits after the export, and does not wait for ZooKeeper");
+  command->add_flag("--cancel", o.back.cancels, "ends the hold, unless ZooKeeper has been started")
+      ->excludes("--into", "--zookeeper");
+  command->add_flag("--dry-run", o.back.is_dry_run, "makes the checks, prints the plan, and changes nothing");
+  command->add_flag("--yes", o.back.yes, "does not ask for confirmation");
+  command->add_option("--wait", o.back.timeout_s, "timeout of each step but ZooKeeper's start (default: 60)")
+      ->type_name("SECONDS");
+  return command;
+}
+
 }  // namespace
 
 run_command add_migrate(CLI::App& app) {
   auto options = std::make_shared<migrate_options>();
-  auto* command = app.add_subcommand(
-      "migrate", "Moves from a running ZooKeeper without an outage, with nodes that have the key `mirror`.");
+  auto* command = app.add_subcommand("migrate", "Moves from a running ZooKeeper without an outage, and back to it.");
   command->require_subcommand(1);
   auto* checking = add_migrate_check(*command, *options);
   auto* showing = add_migrate_status(*command, *options);
   auto* verifying = add_migrate_verify(*command, *options);
   add_migrate_cutover(*command, *options);
+  auto* returning = add_migrate_back(*command, *options);
   auto* recopying = command->add_subcommand("recopy", "Makes a node copy ZooKeeper's data again at its next start.");
   add_node_source_options(*recopying, options->nodes.node, "the configuration of the node");
   recopying->add_flag("--dry-run", options->is_dry_run, "makes the checks, and changes nothing");
   return [=] {
+    if (*returning) return return_to_zookeeper(*options);
     if (*recopying) return request_recopy(*options);
     if (*verifying) return verify_mirror(*options);
     if (*checking) return check_zookeeper(*options);

@@ -1,0 +1,52 @@
+#pragma once
+/// A node's side of `troupe migrate back`: it answers the orders, delays its clients' writes during the hold, and disconnects the
+/// clients once ZooKeeper serves. Safety does not depend on it: the leader refuses every write (prepare_hold.cpp).
+///
+/// A write waits among the deferred frames of its connection, so pings overtake it, and it is dropped with the connection.
+
+#include <string_view>
+
+#include "cluster/commit/clients/authenticator.hpp"
+#include "cluster/commit/pipeline/write_submitter.hpp"
+#include "cluster/commit/reads/read_service.hpp"
+#include "cluster/commit/way_back_order.hpp"
+#include "cluster/tree/export_pages.hpp"
+
+namespace troupe::commit {
+
+class way_back {
+ public:
+  way_back(const service_state& service, const replica& state, connection_table& connections,
+           authenticator& authentication, read_service& reads, write_submitter& writes)
+      : service_(service),
+        replica_(state),
+        connections_(connections),
+        authentication_(authentication),
+        reads_(reads),
+        writes_(writes) {}
+
+  /// If the connection's first frame is an order: answers it, closes the connection, and returns true.
+  bool take_order(connection&, std::string_view frame, effects&);
+  /// Passes the order to the leader, if there is one.
+  void submit(way_back_order, effects&);
+  /// During the hold: true if the frame is a write, which has to be deferred.
+  bool delays(connection&, std::string_view frame, effects&);
+  /// Call it after each transaction that was applied during a hold.
+  void on_applied(effects&);
+
+ private:
+  bool has_own_leader() const { return service_.current_role != role::looking && !service_.mirrors; }
+  void release(connection&, effects&);
+  void add_page(const way_back_order&, way_back_answer&);
+
+  const service_state& service_;
+  const replica& replica_;
+  connection_table& connections_;
+  authenticator& authentication_;
+  read_service& reads_;
+  write_submitter& writes_;
+  tree::export_pages pages_;
+  std::uint64_t exporting_run_ = 0;
+};
+
+}  // namespace troupe::commit

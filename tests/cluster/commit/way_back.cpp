@@ -1,0 +1,146 @@
+// The hold of `troupe migrate back`, as clients and the command see it.
+
+#include "cluster/commit/way_back_order.hpp"
+#include "harness.hpp"
+
+using namespace troupe;
+using namespace troupe::test;
+
+namespace {
+
+using order_kind = commit::way_back_order::kind;
+
+struct held_ensemble {
+  ensemble e{2, {.operator_tokens = {"token"}}};
+  client c{e, 2};
+
+  held_ensemble() {
+    e.allow_level(known_level);
+    c.connect().call(op::create, create_body("/lock", "", 1));
+  }
+  commit::way_back_answer order(commit::way_back_order given, const char* token = "token") {
+    given.scheme = "operator";
+    given.secret = token;
+    client command(e, 2);
+    command.frame(encode(given));
+    return commit::decode_way_back_answer(command.take().value().frame).value();
+  }
+  tree::hold hold(std::uint64_t run = 1) {
+    order({.what = order_kind::hold, .run = run, .servers = "zk:2181"});
+    e.commit();
+    return order({}).hold.value();
+  }
+  void end(order_kind how, zxid_t zxid) {
+    order({.what = how, .zxid = zxid});
+    e.commit();
+    e.take_turn(2);
+    e.commit();
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(held_ensemble, "during a hold reads and pings are answered, and a write waits for the cancel") {
+  const auto held = hold();
+  CHECK(c.call(op::sync, body().str("/")).error() == err::ok);
+  CHECK(c.call(op::exists, path_watch("/lock")).error() == err::ok);
+  const auto xid = c.send(op::create, create_body("/a"));
+  CHECK(e.in_flight() == 0);
+  c.send(op::ping, "", zk::xid_ping);
+  CHECK(c.take().value().xid() == zk::xid_ping);
+  end(order_kind::cancel, held.changed);
+  CHECK(c.take().value().xid() == xid);
+  CHECK(e.db().find("/a") != nullptr);
+}
+
+TEST_CASE_FIXTURE(held_ensemble,
+                  "a write that is in flight when the hold begins is not applied, and keeps its session") {
+  order({.what = order_kind::hold, .run = 1, .servers = "zk:2181"});
+  c.send(op::create, create_body("/a"));
+  e.commit();
+  CHECK(c.ended());
+  CHECK(e.db().find("/a") == nullptr);
+  client again(e);
+  again.ask_again(c.session);
+  e.commit();
+  CHECK(again.take_session());
+}
+
+TEST_CASE_FIXTURE(held_ensemble, "during a hold no session begins or expires, also under the next leader") {
+  const auto held = hold();
+  e.role(1, commit::role::looking);
+  e.role(1, commit::role::leading);
+  client stranger(e);
+  stranger.ask_session();
+  e.expire(c.session);
+  e.commit();
+  CHECK(stranger.ended());
+  CHECK_FALSE(stranger.take().has_value());
+  CHECK(e.db().zxid() == held.changed);
+}
+
+TEST_CASE_FIXTURE(held_ensemble, "a client that closes its session during a hold does not wait") {
+  hold();
+  SUBCASE("at once") {}
+  SUBCASE("after a write") { c.send(op::create, create_body("/a")); }
+  c.send(op::close_session);
+  e.commit();
+  CHECK(c.ended());
+  CHECK(e.db().find("/lock") != nullptr);
+}
+
+TEST_CASE_FIXTURE(held_ensemble, "a cancel or release that arrives late changes nothing") {
+  const auto first = hold(1);
+  const auto taken_over = hold(2);
+  CHECK(taken_over.export_epoch == first.export_epoch);
+  end(order_kind::cancel, first.changed);
+  REQUIRE(order({}).hold.has_value());
+  end(order_kind::cancel, taken_over.changed);
+  CHECK(hold(3).export_epoch >= first.export_epoch + tree::epochs_per_export);
+  end(order_kind::release, first.began);
+  CHECK_FALSE(order({}).hold.value().has_returned);
+}
+
+TEST_CASE_FIXTURE(held_ensemble, "the release disconnects the clients for good") {
+  end(order_kind::release, hold().began);
+  CHECK(c.ended());
+  end(order_kind::cancel, order({}).hold.value().changed);
+  CHECK(hold(2).has_returned);
+  client again(e);
+  again.ask_again(c.session);
+  e.commit();
+  CHECK(again.ended());
+  CHECK_FALSE(again.take().has_value());
+}
+
+TEST_CASE_FIXTURE(held_ensemble, "the release answers a read of the members that waits behind a write") {
+  const auto held = hold();
+  const auto write = c.send(op::create, create_body("/a"));
+  const auto read = c.send(op::get_data, path_watch("/zookeeper/config"));
+  end(order_kind::release, held.began);
+  const auto failed = c.take().value();
+  CHECK(failed.xid() == write);
+  CHECK(static_cast<int>(failed.error()) == -4);
+  const auto answered = c.take().value();
+  CHECK(answered.xid() == read);
+  CHECK(answered.error() == err::ok);
+  CHECK(c.ended());
+}
+
+TEST_CASE_FIXTURE(held_ensemble, "only a superuser's order begins a hold") {
+  CHECK_FALSE(order({.what = order_kind::hold, .run = 1, .servers = "zk:2181"}, "wrong").refusal.empty());
+  CHECK(c.call(op::create, create_body(tree::hold_path, "holding 1 zk:2181")).error() == err::bad_arguments);
+  c.send(commit::way_back_op, encode(commit::way_back_order{.what = order_kind::hold, .run = 1, .servers = "zk:2181"}));
+  e.commit();
+  CHECK_FALSE(order({}).hold.has_value());
+}
+
+TEST_CASE_FIXTURE(held_ensemble, "the pages of an export follow each other, and belong to one run") {
+  for (const auto* path : {"/a", "/b"}) c.call(op::create, create_body(path, std::string(600'000, 'x')));
+  CHECK(order({.what = order_kind::page, .run = 1}).page.empty());
+  hold(1);
+  CHECK(order({.what = order_kind::page, .run = 2}).page.empty());
+  CHECK_FALSE(order({.what = order_kind::page, .run = 1}).is_last_page);
+  CHECK(order({.what = order_kind::page, .run = 1, .page = 2}).page.empty());
+  CHECK(order({.what = order_kind::page, .run = 1, .page = 1}).page.size() > 600'000);
+}

@@ -1,0 +1,38 @@
+#include "tools/commands/data/zookeeper_export.hpp"
+
+#include <iostream>
+
+#include "base/hex.hpp"
+#include "persistence/store/new_file.hpp"
+#include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/progress_bar.hpp"
+
+namespace troupe::tools {
+
+void write_zookeeper_files(const std::filesystem::path& directory, zxid_t zxid, epoch_t epoch,
+                           const snapshot_source& source) {
+  const auto folder = directory / "version-2";
+  std::filesystem::create_directories(folder);
+  const auto name = folder / ("snapshot." + to_hex(zxid).substr(2));
+  persistence::new_file snapshot(name);
+  zookeeper::snapshot_counts counts;
+  with_progress("writing", [&](const auto& told) {
+    counts = source([&](std::string_view piece) {
+      told(snapshot.size(), 0);
+      snapshot.write(piece);
+    });
+  });
+  for (const auto* epoch_name : {"acceptedEpoch", "currentEpoch"}) {
+    persistence::new_file file(folder / epoch_name);
+    file.write(std::to_string(epoch));
+    file.finish();
+  }
+  snapshot.finish();
+  std::cout << name.string() << ": " << counted(counts.znodes, "znode") << ", " << counted(counts.sessions, "session")
+            << "\n";
+  if (counts.ttls != 0)
+    complain(counted(counts.ttls, "znode") +
+             " with a TTL: put extendedTypesEnabled=true into zoo.cfg, or ZooKeeper deletes them at startup");
+}
+
+}  // namespace troupe::tools
