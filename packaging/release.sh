@@ -35,7 +35,7 @@ install_for_parts() {
   local needed=("${build_packages[@]}" python3 "$@")
   ! has_part deb || needed+=(dpkg-dev file)
   ! has_part rpm || needed+=(rpm)
-  ! has_part image || needed+=(buildah busybox-static netcat-openbsd ca-certificates)
+  ! has_part image || needed+=(buildah busybox-static curl netcat-openbsd ca-certificates)
   ! has_part arm64 || needed+=(g++-aarch64-linux-gnu)
   install_packages "${needed[@]}"
   ! has_part chart || require_from_conda helm helm kubernetes-helm

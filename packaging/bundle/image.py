@@ -13,7 +13,7 @@ WRITABLE = ["var/lib/troupe", "data", "datalog", "conf"]
 # As in Bitnami's and Confluent's images, the group root may write too. An engine gives that group to a user such as "1001".
 GROUP_WRITABLE = ["bitnami", "bitnami/zookeeper", "bitnami/zookeeper/data", "var/lib/zookeeper", "var/lib/zookeeper/data"]
 # BusyBox's nc lacks options that health checks use.
-PROGRAMS = {"bash": "bash", "busybox": "busybox", "nc": "nc.openbsd"}
+PROGRAMS = {"bash": "bash", "busybox": "busybox", "curl": "curl", "nc": "nc.openbsd"}
 FILES = {
     "etc/passwd": f"root:x:0:0::/:/bin/sh\ntroupe:x:{USER}:{USER}::/var/lib/troupe:/bin/false\n",
     "etc/group": f"root:x:0:\ntroupe:x:{USER}:\n",

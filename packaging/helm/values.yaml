@@ -151,6 +151,8 @@ mirror:
   servers: []
 # The release continues on the volumes of Bitnami's chart.
 takeOver: false
+# The pods keep the labels of Bitnami's chart, and its Service for metrics. A take-over needs this, and it cannot change later.
+bitnamiLabels: false
 
 metrics:
   enabled: false  # opens port 9141 to all namespaces

@@ -124,6 +124,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            # A hung node would use up the pod's whole grace period.
+            terminationGracePeriodSeconds: 10
           # A large tree can take minutes to load.
           startupProbe:
             tcpSocket: {port: client}

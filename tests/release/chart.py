@@ -540,7 +540,7 @@ class Chart(UnderWrites):
         self.kubelet.may_exit.add("zk-zookeeper-0")
         (volume / "data/version-2/log.ffff").touch()
         self.crash_and_delete("zk-zookeeper-0")
-        self.wait_for_log("zk-zookeeper-0", "ZooKeeper's files have changed")
+        self.wait_for_log("zk-zookeeper-0", "ZooKeeper has run since")
         shutil.rmtree(volume / "troupe")
         self.crash_and_delete("zk-zookeeper-0")
         self.wait_for_log("zk-zookeeper-0", "set takeOver=true")

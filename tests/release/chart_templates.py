@@ -3,6 +3,7 @@
 import http.server
 import json
 import shutil
+import subprocess
 import threading
 import unittest
 
@@ -267,6 +268,25 @@ class Templates(harness.CommandTest):
         monitor = objects["ServiceMonitor", "zk-troupe"]
         self.assertEqual((monitor["metadata"]["namespace"], monitor["spec"]["namespaceSelector"]), ("c", {"matchNames": ["d"]}))
 
+    def test_a_rollback_to_bitnamis_chart_leaves_the_pods_to_its_services_and_cannot_replace_them(self):
+        bitnami = {"app.kubernetes.io/name": "zookeeper", "app.kubernetes.io/instance": "zk", "app.kubernetes.io/component": "zookeeper"}
+        objects = render({"nameOverride": "zookeeper", "bitnamiLabels": True, "metrics": {**ON, "serviceMonitor": ON}})
+        labels = pod_of(objects, "zk-zookeeper")["metadata"]["labels"]
+        self.assertLessEqual(bitnami.items(), labels.items())
+        self.assertNotEqual(objects["StatefulSet", "zk-zookeeper"]["spec"]["selector"]["matchLabels"], bitnami)
+        self.assertEqual([name for kind, name in objects if kind == "NetworkPolicy"], ["zk-zookeeper-nodes"])
+        metrics = objects["Service", "zk-zookeeper-metrics"]
+        self.assertEqual(metrics["metadata"]["annotations"]["prometheus.io/scrape"], "true")
+        self.assertLessEqual(metrics["spec"]["selector"].items(), labels.items())
+        monitored = objects["ServiceMonitor", "zk-zookeeper"]["spec"]["selector"]["matchLabels"].items()
+        self.assertEqual([name for (kind, name), one in objects.items() if kind == "Service" and monitored <= one["metadata"]["labels"].items()],
+                         ["zk-zookeeper-headless"])
+
+    def test_a_hung_node_is_killed_soon_and_a_lost_pod_keeps_its_revision(self):
+        objects = render({})
+        self.assertEqual(container_of(objects)["livenessProbe"]["terminationGracePeriodSeconds"], 10)
+        self.assertEqual(objects["StatefulSet", "zk-troupe"]["spec"]["updateStrategy"], {"type": "RollingUpdate"})
+
     def test_as_a_subchart_it_has_the_names_of_bitnamis_chart(self):
         shutil.copytree(CHART, self.dir / "charts/troupe")
         self.write(json.dumps({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [
@@ -276,6 +296,45 @@ class Templates(harness.CommandTest):
         pod = pod_of(objects, "zk-zookeeper")["spec"]
         self.assertEqual(pod["containers"][0]["image"], f"images.example/troupe:{VERSION}")
         self.assertEqual(pod["imagePullSecrets"], [{"name": "login"}])
+
+
+class PodScript(harness.CommandTest):
+    """The functions of troupe-pod. Shell functions stand for the other pods."""
+
+    def call(self, commands):
+        functions = (harness.SOURCE / "packaging/container/troupe-pod").read_text().partition("\ncommand=${1:-}")[0]
+        functions = functions.replace("/var/lib/troupe", str(self.dir)).replace("/etc/troupe-chart/config", str(self.dir))
+        done = subprocess.run(["timeout", "30", "bash", "-c", f"{functions}\ntroupe() {{ {harness.EXECUTABLE} \"$@\"; }}\n{commands}"],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        return done.returncode, done.stdout
+
+    def importer(self, *ranks, variables=""):
+        return self.call(f"ranks=(- {' '.join(ranks)}) size={len(ranks)} id=1 {variables}\n"
+                         'announced() { echo "${ranks[$1]}"; }; choose_importer; echo $importer')
+
+    def test_a_take_over_goes_on_while_a_majority_of_zookeepers_files_is_intact(self):
+        (self.dir / "data/version-2").mkdir(parents=True)
+        self.write("not a transaction log, and long enough for one", "data/version-2/log.1")
+        self.assertRegex(self.call("id=1; read_rank; echo $rank")[1], "(?s)cannot be imported.*log.1.*\ncorrupt\n$")
+        older, newer = "00000001-0000000100000001-txns-02", "00000001-0000000100000002-txns-03"
+        self.assertEqual(self.importer("corrupt", older, newer), (0, "3\n"))
+        self.assertIn("corrupt in 2 of 3 volumes", self.importer("corrupt", "corrupt", newer)[1])
+
+    def test_a_take_over_without_any_transaction_log_needs_the_operators_word(self):
+        ranks = "none", "00000001-0000000100000000-snap-02"
+        self.assertIn("TAKE_OVER_WITHOUT_LOG=true", self.importer(*ranks)[1])
+        self.assertEqual(self.importer(*ranks, variables="TAKE_OVER_WITHOUT_LOG=true"), (0, "2\n"))
+
+    def test_a_fenced_pod_is_not_held(self):
+        for node, expected in (2, "left\n"), (1, "held\n"):
+            self.assertEqual(self.call(f"id=2 size=3; probe() {{ echo 'critical [node-fenced]: node {node} does not serve'; }}\n"
+                                       "announce() { echo held; exit; }; hold; echo left"), (0, expected))
+
+    def test_every_pod_that_stays_removes_the_dropped_members(self):
+        self.write("3", "size")
+        for node, expected in (2, "removes\n"), (4, ""):
+            self.assertEqual(self.call(f"id={node} size=3 rounds=1; sleep() {{ ((rounds--)); }}; remove_dropped_members() {{ echo removes; }}\n"
+                                       "follow_mounted_files ''")[1], expected)
 
 
 if __name__ == "__main__":

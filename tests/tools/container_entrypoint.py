@@ -12,7 +12,7 @@ import harness
 from zookeeper_node import ZooCfgTest
 
 SCRIPT = (harness.SOURCE / "packaging/container/entrypoint").read_text()
-IMAGE_PATH = re.compile(r"(?<![\w/*}])/((var/lib|etc/troupe|bitnami|data|datalog|conf|proc)\b|dev/\*)")
+IMAGE_PATH = re.compile(r"(?<![\w/*}])/((var/lib|etc/troupe|opt/bitnami|bitnami|data|datalog|conf|proc)\b|dev/\*)")
 OWN, BITNAMI, CONFLUENT = "var/lib/troupe", "bitnami/zookeeper/data", "var/lib/zookeeper/data"
 
 
@@ -247,6 +247,25 @@ class EntryPoint(ZooCfgTest):
         self.assertIn("skip-acl = true", out.splitlines())
         self.assertRegex(err, r"\Atroupe: ZOO_TICK_TIME is ignored.*\n\Z")
 
+    def test_a_zoo_cfg_that_is_mounted_for_bitnamis_image_is_used(self):
+        self.mount("bitnami", "opt/bitnami/zookeeper/conf")
+        self.write(f"dataDir = {self.dir / BITNAMI}\r\nclientPort=2182\r\nserver.1=127.0.0.1:1:2\r\nserver.2=127.0.0.1:3:4\r\n",
+                   "opt/bitnami/zookeeper/conf/zoo.cfg")
+        code, out, err = self.dry_run(ZOO_SERVER_ID="2")
+        self.assertEqual(code, 0, err)
+        self.assertRegex(out, "(?ms)^id = 2$.*127.0.0.1:3")
+        self.assert_refused(self.dry_run(ZOO_SERVER_ID="1"), "myid has another id")
+
+    def test_a_first_start_without_data_names_the_anonymous_volumes(self):
+        port = harness.free_ports(1)
+        variables = self.environment(ZOO_PORT=str(port), ZOO_CFG_EXTRA="clientPortAddress=127.0.0.1 admin.enableServer=false")
+        for is_first in True, False:
+            node = self.launch([self.entrypoint], variables)
+            self.wait_until_serving(node, port)
+            self.assertEqual("anonymous volumes are not attached" in node.log.read_text(), is_first)
+            node.kill()
+            node.wait()
+
     def test_a_compose_file_makes_an_ensemble_whose_status_zkserver_reports(self):
         base = harness.free_ports(2)
         servers = " ".join(f"server.{i + 1}=127.0.0.1:{base + 500 + i}:{base + 1000 + i};127.0.0.1:{base + i}" for i in (0, 1))
@@ -282,6 +301,11 @@ class EntryPoint(ZooCfgTest):
             self.assertEqual(self.shell("get", "/old"), (0, "kept\n"))
             node.kill()
             node.wait()
+            # ZooKeeper's image runs on the same volumes, and begins a new transaction log.
+            self.touch(f"{log}/version-2/log.200000001")
+            node = self.launch([self.entrypoint], variables)
+            self.assertEqual(node.wait(harness.PATIENCE_S), 2)
+            self.assertIn("ZooKeeper has run since", node.log.read_text())
             shutil.rmtree(self.dir / data)
 
 

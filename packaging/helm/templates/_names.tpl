@@ -31,9 +31,16 @@ app.kubernetes.io/name: {{ include "troupe.name" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* With bitnamiLabels, the Services of Bitnami's chart select the pods too, as they must after a rollback that has changed only them.
+The last label makes Kubernetes refuse the rest of that rollback, which would start ZooKeeper on its outdated files. */}}
 {{- define "troupe.selector" -}}
 {{ include "troupe.instance" . }}
+{{- if .Values.bitnamiLabels }}
+app.kubernetes.io/component: zookeeper
+app.kubernetes.io/part-of: troupe
+{{- else }}
 app.kubernetes.io/component: node
+{{- end }}
 {{- end }}
 
 {{/* A map of strings, without its nulls. Labels and annotations must be strings, but --set makes a boolean of `false`. */}}

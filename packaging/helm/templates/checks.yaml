@@ -39,7 +39,9 @@
 {{- $namespace := .Release.Namespace }}
 {{- $size := int .Values.replicaCount }}
 {{- $present := lookup "apps/v1" "StatefulSet" $namespace $name }}
-{{- $isZooKeeper := eq (dig "spec" "selector" "matchLabels" "app.kubernetes.io/component" "" $present) "zookeeper" }}
+{{- $selector := dig "spec" "selector" "matchLabels" dict $present }}
+{{- $hasBitnamiLabels := eq (get $selector "app.kubernetes.io/component") "zookeeper" }}
+{{- $isZooKeeper := and $hasBitnamiLabels (ne (get $selector "app.kubernetes.io/part-of") "troupe") }}
 {{- $templates := dig "spec" "volumeClaimTemplates" list $present }}
 
 {{- if and $present (not $isZooKeeper) }}
@@ -92,6 +94,10 @@
 {{- end }}
 {{- end }}
 
+{{- if and $present (not $isZooKeeper) (eq $hasBitnamiLabels (empty .Values.bitnamiLabels)) }}
+{{- fail (printf "the labels of the pods cannot change: set bitnamiLabels=%t" $hasBitnamiLabels) }}
+{{- end }}
+
 {{- if $isZooKeeper }}
 {{- if not .Values.takeOver }}
 {{- fail (printf "the StatefulSet %s runs ZooKeeper: set takeOver=true to continue with its volumes" $name) }}
@@ -119,6 +125,9 @@
 {{- if and (eq $secret (print $name "-client-auth")) (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $object) $.Release.Name) }}
 {{- fail (printf "the upgrade deletes the secret %s: copy it, and name the copy in auth.client.existingSecret" $secret) }}
 {{- end }}
+{{- end }}
+{{- if not .Values.bitnamiLabels }}
+{{- fail "a rollback would leave the Services without pods: add `bitnamiLabels: true` to your values, and keep it there" }}
 {{- end }}
 {{- fail (printf "all checks have passed, and ZooKeeper must stop now: run `kubectl delete statefulset -n %s %s --cascade=foreground`, which keeps the claims, and repeat this command" $namespace $name) }}
 {{- end }}

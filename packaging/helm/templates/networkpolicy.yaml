@@ -4,7 +4,8 @@
 {{- $hasEgress := or (kindIs "bool" $policy.allowExternalEgress) $policy.extraEgress }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: {{- include "troupe.metadata" (dict "root" .) | nindent 2 }}
+{{- /* A rollback would turn a policy with Bitnami's name into one that closes the peer port. */}}
+metadata: {{- include "troupe.metadata" (dict "root" . "suffix" (empty .Values.bitnamiLabels | ternary "" "-nodes")) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "troupe.selector" . | nindent 6 }}

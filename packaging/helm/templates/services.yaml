@@ -16,7 +16,7 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: {{- include "troupe.metadata" (dict "root" . "suffix" "-headless" "labels" (dict "app.kubernetes.io/component" "node")) | nindent 2 }}
+metadata: {{- include "troupe.metadata" (dict "root" . "suffix" "-headless" "labels" (include "troupe.selector" . | fromYaml)) | nindent 2 }}
 spec:
   clusterIP: None
   # Pods that are not ready need names too, because they must connect to elect a leader.
@@ -30,3 +30,16 @@ spec:
     {{- if .Values.metrics.enabled }}
     - {name: http-metrics, port: 9141}
     {{- end }}
+{{- if and .Values.metrics.enabled .Values.bitnamiLabels }}
+---
+apiVersion: v1
+kind: Service
+{{- $scrape := dict "prometheus.io/scrape" true "prometheus.io/port" 9141 "prometheus.io/path" "/metrics" }}
+metadata: {{- include "troupe.metadata" (dict "root" . "suffix" "-metrics" "labels" (dict "app.kubernetes.io/component" "metrics") "annotations" $scrape) | nindent 2 }}
+spec:
+  # A node without a quorum has metrics too.
+  publishNotReadyAddresses: true
+  selector: {{- include "troupe.instance" . | nindent 4 }}
+  ports:
+    - {name: http-metrics, port: 9141, targetPort: metrics}
+{{- end }}

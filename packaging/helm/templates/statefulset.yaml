@@ -10,8 +10,8 @@ spec:
   replicas: {{ .Values.replicaCount }}
   # The first start of an ensemble needs all voters. Updates still go one by one.
   podManagementPolicy: Parallel
-  # If Kubernetes added this default itself, Helm could not replace it with OnDelete later.
-  updateStrategy: {{ .Values.updateStrategy | default (dict "type" "RollingUpdate" "rollingUpdate" (dict "partition" 0)) | toJson }}
+  # Without a type, Kubernetes adds `partition: 0`. A pod that is lost during a stalled update would then return with the bad revision.
+  updateStrategy: {{ .Values.updateStrategy | default (dict "type" "RollingUpdate") | toJson }}
   selector: {{ toJson $nodes }}
   # Nothing in here depends on replicaCount, so scaling restarts no pod.
   template:
@@ -117,11 +117,11 @@ spec:
             preStop:
               exec: {command: [/usr/share/troupe/container/troupe-pod, hold]}
           # A large tree can take minutes to load.
-          {{- with include "troupe.probe" (list .Values.startupProbe "/healthz" (dict "periodSeconds" 2 "failureThreshold" 900)) }}
+          {{- with include "troupe.probe" (list .Values.startupProbe "/healthz" (dict "periodSeconds" 2 "failureThreshold" 900 "terminationGracePeriodSeconds" 10)) }}
           startupProbe: {{ . }}
           {{- end }}
-          # A node without a quorum is alive but not ready.
-          {{- with include "troupe.probe" (list .Values.livenessProbe "/healthz" (dict "failureThreshold" 6)) }}
+          # A node without a quorum is alive but not ready. A hung node would use up the pod's whole grace period.
+          {{- with include "troupe.probe" (list .Values.livenessProbe "/healthz" (dict "failureThreshold" 6 "terminationGracePeriodSeconds" 10)) }}
           livenessProbe: {{ . }}
           {{- end }}
           {{- with include "troupe.probe" (list .Values.readinessProbe "/readyz" (dict "periodSeconds" 2)) }}
