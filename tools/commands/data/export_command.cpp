@@ -9,6 +9,7 @@
 #include "cluster/tree/hold.hpp"
 #include "cluster/tree/path.hpp"
 #include "cluster/tree/walk.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/zookeeper/files.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
