@@ -105,6 +105,7 @@ class Application:
     left_out = ()  # events that do not apply
     classpath = ""
     driver = None
+    former_servers = None  # ZooKeeper's, after a live migration
     deadline_s = DEADLINE_S
 
     # ---- what a scenario implements

@@ -3,6 +3,7 @@
 import contextlib
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -164,9 +165,36 @@ def live_migration(application, work):
     troupe.migrate("verify", "--zookeeper=" + zookeeper.connect)
     troupe.migrate("cutover", "--zookeeper=" + zookeeper.connect)
     zookeeper.kill()
-    application.servers = troupe
+    application.servers, application.former_servers = troupe, zookeeper
     work.check()
     own_failover(application, work)
+
+
+def _ephemeral_owners(connect):
+    with superuser(connect) as client:
+        return {path: stat.ephemeralOwner for path, (_, stat) in harness.tree_through(client).items() if stat.ephemeralOwner}
+
+
+def way_back(application, work):
+    """After the live migration: back to the same servers of ZooKeeper, and to Troupe again. The active process keeps its role."""
+    troupe, zookeeper = application.servers, application.former_servers
+    assert zookeeper, "this event needs live-migration before it"
+    active = _active(application)
+    export = application.directory / "export"
+    sessions = set(_ephemeral_owners(troupe.connect).values())
+    troupe.migrate("back", "--zookeeper=" + zookeeper.connect, f"--into={export}", "--yes", "--no-wait")
+    zookeeper.reset_configuration()
+    for node in zookeeper.nodes:
+        shutil.rmtree(zookeeper.data(node) / "version-2")
+        shutil.copytree(export / "version-2", zookeeper.data(node) / "version-2")
+    subprocess.run(["nft", "delete", "table", "ip", "migration"], check=True)
+    zookeeper.up()
+    troupe.migrate("back")
+    application.servers = zookeeper
+    work.check()
+    assert _active(application) == active, "another process has become active"
+    assert sessions & set(_ephemeral_owners(zookeeper.connect).values()), "no session has survived"
+    live_migration(application, work)
 
 
 def emptied_tree(application, work):
@@ -193,7 +221,7 @@ def stopped_servers(application, work):
 # The servers' CPU time and memory are measured over these.
 COMMON = {"own-failover": own_failover, "killed-leader": killed_leader, "frozen-leader": frozen_leader, "rolling-restart": rolling_restart}
 # ZooKeeper has no state of full memory from which it returns.
-FURTHER = {"zookeeper": {"full-disks": full_disks, "live-migration": live_migration},
+FURTHER = {"zookeeper": {"full-disks": full_disks, "live-migration": live_migration, "way-back": way_back},
            "troupe": {"full-disks": full_disks, "full-memory": full_memory}}
 LIMITS = ("full-disks", "full-memory")
 # No application may survive both. They show that a scenario can fail.
