@@ -60,10 +60,11 @@ std::string import_advice(translation& to, const std::filesystem::path& data) {
 /// A node must not serve an empty tree beside ZooKeeper's data, unless the operator has made an empty folder for it.
 void guard_zookeeper_data(translation& to, const std::filesystem::path& data, bool is_standalone) {
   const auto* given = to.find("dataDir");
-  if (given == nullptr || !is_present(data / "version-2") || to.is_overridden("data-dir")) return;
+  if (given == nullptr || to.is_overridden("data-dir")) return;
   std::vector<std::string> directories{data.string()};
   if (const auto log = to.peek("dataLogDir"); !log.empty()) directories.push_back(to.locate(log).string());
   to.set_list("zookeeper-dirs", directories, "dataDir");
+  if (!is_present(data / "version-2")) return;
   const auto ours = data / "troupe";
   if (is_standalone) {
     if (is_present(ours)) return;

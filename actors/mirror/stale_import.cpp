@@ -10,25 +10,25 @@
 
 namespace troupe::actors {
 
-zxid_t refuse_stale_import(const node_config& config) {
-  if (config.mirrors()) return 0;  // The mirror watches ZooKeeper itself, whose files advance until the cut-over.
+std::optional<zxid_t> refuse_stale_import(const node_config& config) {
+  // The mirror watches ZooKeeper itself, whose files advance until the cut-over.
+  if (config.mirrors() || config.zookeeper_dirs.empty()) return std::nullopt;
   zxid_t newest = 0;
   std::vector<std::string> folders;
   for (const auto& directory : config.zookeeper_dirs) {
-    const auto zxid = zookeeper::newest_file_zxid(directory);
-    if (zxid != 0) folders.push_back((directory / "version-2").string());
-    newest = std::max(newest, zxid);
+    if (zookeeper::holds_zookeeper(directory / "version-2")) folders.push_back((directory / "version-2").string());
+    // A server begins a new log with its first write after a start. It takes a snapshot even if nobody writes.
+    newest = std::max(newest, zookeeper::newest_file_zxid(directory, "log."));
   }
-  if (newest == 0) return 0;
   const auto found = persistence::read_directory(config.data_dir);
   if (!found.has_data() || found.wants_resync) return newest;
   const auto recorded = parse_integer<zxid_t>(found.zookeeper_zxid->value_or(""));
+  if (recorded && newest <= *recorded) return std::nullopt;
   const bool is_unassigned = found.owner.or_if_corrupt({}).value_or(persistence::directory_owner{}).is_unassigned;
-  // A node that has copied its data from a peer knows only what ZooKeeper's files were at its first start.
-  const auto known = recorded        ? *recorded
-                     : is_unassigned ? persistence::stopped_directory(config.data_dir).last()
-                                     : newest;
-  if (newest <= known) return recorded ? 0 : known;
+  if (newest == 0 || (!recorded && !is_unassigned)) return newest;  // An earlier release has recorded nothing.
+  const auto last = persistence::stopped_directory(config.data_dir).last();
+  const auto known = recorded.value_or(last);
+  if (last == 0 || newest <= known) return newest;
   throw persistence::storage_error(
       "ZooKeeper has run since " + config.data_dir.string() + " got its data: its files have advanced from " +
       to_hex(known) + " to " + to_hex(newest) +
@@ -38,8 +38,7 @@ zxid_t refuse_stale_import(const node_config& config) {
 }
 
 void record_zookeeper_files(const node_config& config, zxid_t zxid) {
-  if (zxid != 0)
-    persistence::system_medium().replace(config.data_dir / persistence::zookeeper_zxid_file, std::to_string(zxid));
+  persistence::system_medium().replace(config.data_dir / persistence::zookeeper_zxid_file, std::to_string(zxid));
 }
 
 }  // namespace troupe::actors

@@ -389,7 +389,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   signals on_signal;
   auto data = open_node_data(given, plan);     // It holds the lock of the data directory until all actors have ended.
   if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
-  record_zookeeper_files(given, zookeeper_zxid);
+  if (zookeeper_zxid) record_zookeeper_files(given, *zookeeper_zxid);
   // The repository belongs to the ensemble that has fenced the node.
   if (config.fenced_by != 0) config.backup = {};
   if (config.backup.on() && zab::restore_id(data.links.mark).drill) {

@@ -86,12 +86,11 @@ bool holds_zookeeper(const fs::path& directory) {
   return has_files(directory) || has_files(directory / "version-2");
 }
 
-zxid_t newest_file_zxid(const fs::path& directory) {
+zxid_t newest_file_zxid(const fs::path& directory, const char* prefix) {
   const auto folder = directory / "version-2";
   zxid_t newest = 0;
   if (!is_folder(folder)) return newest;
-  for (const auto* prefix : {"snapshot.", "log."})
-    for (const auto& file : files_of(folder, prefix)) newest = std::max(newest, file.zxid);
+  for (const auto& file : files_of(folder, prefix)) newest = std::max(newest, file.zxid);
   return newest;
 }
 

@@ -36,9 +36,8 @@ file_list list_files(const server_files&);
 /// True if the directory has snapshots or logs of ZooKeeper. Refuses a directory that cannot be read.
 bool holds_zookeeper(const std::filesystem::path& directory);
 
-/// The highest zxid in the name of a snapshot or log in the directory's folder version-2; 0: there is none. It grows when a server
-/// is started and writes, because each start begins a new log.
-zxid_t newest_file_zxid(const std::filesystem::path& directory);
+/// The highest zxid in the name of a "log." or "snapshot." file in the directory's folder version-2; 0: there is none.
+zxid_t newest_file_zxid(const std::filesystem::path& directory, const char* prefix);
 
 /// The zxid in a name that begins with `prefix`, "log." or "snapshot."; nothing for other files.
 std::optional<zxid_t> number_of(const std::string& name, std::string_view prefix);

@@ -336,6 +336,34 @@ class SeveralServers(ZooCfgTest):
             node.kill()
             node.wait()
 
+    def test_a_node_that_began_without_zookeepers_files_notices_a_log_but_not_a_snapshot(self):
+        folder, port = self.dir / "data-1/version-2", harness.free_ports(1)
+        for written in None, "snapshot.900000000":
+            if written:
+                folder.mkdir()
+                (folder / written).touch()
+            node = self.start_node(1, port, "")
+            self.wait_until_serving(node, port)
+            self.assertEqual(harness.run("cli", f"--server=127.0.0.1:{port}", "ls /")[0], 0)  # Its session is a write.
+            node.kill()
+            node.wait()
+        (folder / "log.900000001").touch()
+        node = self.start_node(1, port, "")
+        self.assertEqual(node.wait(harness.PATIENCE_S), 2)
+        self.assertIn("ZooKeeper has run since", node.log.read_text())
+
+    def test_a_member_that_has_only_waited_for_data_starts_after_zookeeper_has_written(self):
+        self.server(1, 1, b"/a")
+        port = harness.free_ports(2)
+        (self.dir / "data-1/myid").write_text("1\n")
+        servers = "".join(f"server.{i + 1}=127.0.0.1:{port + 500 + i}:{port + 1000 + i}\n" for i in (0, 1))
+        for written in "log.800000001", "log.900000001":
+            (self.dir / "data-1/version-2" / written).touch()
+            node = self.start_node(1, port, servers)
+            harness.wait_until(lambda: harness.four_letter_word(("127.0.0.1", port), "srvr"), "the node answers")
+            node.kill()
+            node.wait()
+
     def test_the_advice_of_a_node_names_the_log_directory(self):
         self.server(1, 1, b"/a")
         file = self.write(f"dataDir={self.dir}/data-1\ndataLogDir={self.dir}/fast\nclientPort={harness.free_ports(1)}\n", "zoo.cfg")

@@ -49,7 +49,8 @@ void cancel_way_back(migration::way_back& steps, const std::optional<tree::hold>
 
 /// Finds what would fail only after the writes have stopped. An earlier export of the same hold may be written again.
 void check_export_directory(const way_back_options& o, const std::optional<tree::hold>& held) {
-  const bool is_own = held && zookeeper::newest_file_zxid(o.into) == held->export_zxid();
+  const bool is_own = held && zookeeper::newest_file_zxid(o.into, "snapshot.") == held->export_zxid() &&
+                      zookeeper::newest_file_zxid(o.into, "log.") == 0;
   if (zookeeper::holds_zookeeper(o.into) && !is_own)
     throw usage_error(o.into.string() + ": already contains ZooKeeper data; name an empty directory");
   if (o.is_dry_run) return;
