@@ -23,9 +23,13 @@ std::optional<hold> find_hold(const database& db) {
   if (!held) return {};
   held->began = db.stat_of(*node).czxid;
   held->changed = db.stat_of(*node).mzxid;
-  // Each hold raises the parent's counter. The remainder keeps the epoch small, whatever clients have done to that counter.
-  const auto holds = static_cast<epoch_t>(db.creates_of(*db.parent_of(*node))) % 1'000;
-  held->export_epoch = epoch_of(held->began) + (holds + 1) * epochs_per_export;
+  // Each hold raises the parent's counter, which tells it from the holds before it. The millisecond of its start tells it from
+  // the hold of another ensemble, such as a rehearsal.
+  constexpr epoch_t counters = 10;
+  const auto counter = static_cast<epoch_t>(db.creates_of(*db.parent_of(*node))) % counters;
+  const auto millisecond = static_cast<epoch_t>(static_cast<std::uint64_t>(db.stat_of(*node).ctime) % 1'000);
+  const auto first_free_range = epoch_of(held->began) / epochs_per_export + 1;
+  held->export_epoch = (first_free_range + millisecond * counters + counter) * epochs_per_export;
   return held;
 }
 

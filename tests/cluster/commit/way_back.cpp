@@ -96,9 +96,16 @@ TEST_CASE_FIXTURE(held_ensemble, "a cancel or release that arrives late changes 
   end(order_kind::cancel, first.changed);
   REQUIRE(order({}).hold.has_value());
   end(order_kind::cancel, taken_over.changed);
-  CHECK(hold(3).export_epoch >= first.export_epoch + tree::epochs_per_export);
+  CHECK(hold(3).export_epoch / tree::epochs_per_export != first.export_epoch / tree::epochs_per_export);
   end(order_kind::release, first.began);
   CHECK_FALSE(order({}).hold.value().has_returned);
+}
+
+TEST_CASE("the exports of two ensembles with the same history have different epochs") {
+  held_ensemble rehearsal;
+  held_ensemble production;
+  ++production.e.now_ms;
+  CHECK(production.hold().export_epoch >= rehearsal.hold().export_epoch + tree::epochs_per_export);
 }
 
 TEST_CASE_FIXTURE(held_ensemble, "the release disconnects the clients for good") {
