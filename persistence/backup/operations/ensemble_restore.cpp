@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "base/hex.hpp"
 #include "cluster/members/members_record.hpp"
+#include "cluster/tree/hold.hpp"
 #include "persistence/backup/operations/unarchived_log.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
@@ -200,7 +201,8 @@ restore_point ensemble_restore::point_of(const replay& restored) const {
   const auto& when = request_.when;
   restore_point point{.zxid = restored.tree().zxid(),
                       .time_ms = restored.time_ms() != 0 ? restored.time_ms() : base_.checkpoint_ms,
-                      .znodes = restored.tree().node_count()};
+                      .znodes = restored.tree().node_count(),
+                      .held_since = tree::find_hold(restored.tree()).value_or(tree::hold{}).began};
   const auto archived = std::max(all_.last_listed(), when.known_archived);
   if (archived > point.zxid) point.left_out_until = archived;
   if (point.zxid != all_.end_of(base_) || when.zxid == point.zxid) return point;

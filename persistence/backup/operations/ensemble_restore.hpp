@@ -31,6 +31,7 @@ struct restore_point {
   std::optional<gap> stopped_by{};
   bool archive_ends_early = false;         ///< the requested moment may be after the last archived transaction
   std::filesystem::path continued_from{};  ///< the one of `logs` that has added transactions
+  zxid_t held_since = 0;                   ///< the tree has the hold of `troupe migrate back`; 0: it has not
 };
 
 /// A node's data that the restore would set aside.

@@ -40,6 +40,11 @@ void print_restore_point(const backup::restore_point& point) {
   if (!point.continued_from.empty())
     std::cout << "The transactions that the repository lacks come from " << point.continued_from.string() << ".\n";
   print_restore_shortfall(point);
+  if (point.held_since != 0)
+    complain(
+        "this moment is after the start of `troupe migrate back`, so the restored nodes accept no client. To serve "
+        "the same data, restore with --to-zxid=" +
+        to_hex(point.held_since - 1));
 }
 
 void print_surveyed_nodes(const backup::ensemble_survey& nodes) {

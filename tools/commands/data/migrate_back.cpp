@@ -68,6 +68,8 @@ void print_way_back_plan(const commit::way_back_answer& now, const way_back_opti
       << "  4. The nodes disconnect their clients for good. Until step 3, --cancel ends the hold; no timeout does.\n"
       << "Prepare this first, because writes wait from step 1 to step 4:\n"
       << "  - The clients' connect strings must also lead to ZooKeeper's servers.\n"
+      << "  - Keep nodes that are down from starting: they do not learn of the hold, and `troupe recover` would revive "
+         "them.\n"
       << "  - On each server, move the old version-2 folder out of dataDir and dataLogDir.\n"
       << "  - After a cut-over by reconfig, put ZooKeeper's own servers back into each zoo.cfg.\n";
 }
