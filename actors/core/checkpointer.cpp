@@ -105,8 +105,7 @@ void checkpointer::set_lacks_space(bool lacks_space) {
   if (!lacks_space) return spdlog::info("the checkpoint no longer waits for disk space");
   spdlog::error(
       "the checkpoint waits for disk space, and the transaction log grows meanwhile: its changes need a second file, "
-      "or "
-      "new pages in the first. Keep twice the checkpoint's {} MiB plus 64 MiB free",
+      "or new pages in the first. Keep twice the checkpoint's {} MiB plus 64 MiB free",
       state_->size_bytes() >> 20);
 }
 

@@ -413,14 +413,25 @@ void commit_actor::tell_feed() {
   to_.feed.send(msg::committed{zxid});
 }
 
+/// At most one line a second, which counts the others.
+void commit_actor::log_client_warnings() {
+  auto& warnings = effects_.log;
+  if (unlogged_warnings_ == 0 && !warnings.empty()) first_unlogged_warning_ = std::move(warnings.front());
+  unlogged_warnings_ += warnings.size();
+  warnings.clear();
+  if (unlogged_warnings_ == 0 || !client_warnings_.is_due(env_.monotonic_ms())) return;
+  const auto others = std::exchange(unlogged_warnings_, 0) - 1;
+  if (others != 0) first_unlogged_warning_ += fmt::format(" (and {} more warnings about clients)", others);
+  spdlog::warn(first_unlogged_warning_);
+}
+
 void commit_actor::dispatch() {
   update_stats();  // before the replies, so that the metrics include whatever a client has been told
   if (processor_.database().zxid() != 0 && !std::exchange(announced_data_, true)) to_.links.send(msg::has_data{});
   auto& e = effects_;
   if (e.memory_refusals != 0) stats_.writes_refused += e.memory_refusals;
   if (e.level_missing != 0) report_missing_level();
-  if (!e.log.empty() && client_warnings_.is_due(env_.monotonic_ms())) spdlog::warn(e.log.front());
-  e.log.clear();
+  log_client_warnings();
   if (!e.audit.empty() && to_.audit) to_.audit(std::exchange(e.audit, {}));
   if (!e.questions.empty() && !to_.node_actors)  // the configuration names none
     for (auto& q : std::exchange(e.questions, {}))
@@ -465,7 +476,9 @@ void commit_actor::checkpoint_if_due() {
                         !checkpoint_parts_.is_memory_short();
   if (collects && space_checks_.is_due(env_.monotonic_ms())) free_disk_bytes_ = env_.free_bytes();
   // Waiting ends while the disk still has room for a second file, which may be twice as large as the tree.
-  const bool has_room = collects && free_disk_bytes_ >= 3 * tree_bytes + 2 * settings_.min_free_bytes;
+  const bool has_disk_room = free_disk_bytes_ >= 3 * tree_bytes + 2 * settings_.min_free_bytes;
+  // Beside a tree of more than three eighths of the memory, the copies would cause the warning that it is nearly full.
+  const bool has_room = collects && has_disk_room && tree_bytes / 12 <= part_bytes / 5;
   if (!checkpoints_.begins(db.delta_size(), tree_bytes, has_room ? part_bytes / 4 * 3 : 0)) return;
   if (checkpoint_parts_.has_begun()) spool_if_outrun();
   std::optional<tree::state_changes> changes;

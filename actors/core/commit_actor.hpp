@@ -106,6 +106,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void checkpoint_if_due();
   void spool_if_outrun();
   void update_stats();
+  void log_client_warnings();
   void announce_hold();
   void probe_zookeeper();
   void on_release(const msg::peer_release&);
@@ -148,6 +149,8 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   std::uint64_t free_disk_bytes_ = 0;
   std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts
   io::rate_limit client_warnings_;
+  std::size_t unlogged_warnings_ = 0;
+  std::string first_unlogged_warning_;
   memory_reporter reply_memory_{&health::memory_use::replies};
   memory_reporter tree_memory_{&health::memory_use::tree};
   memory_reporter oversized_value_{&health::memory_use::oversized_value};
