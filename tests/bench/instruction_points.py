@@ -1,7 +1,7 @@
 """Instructions and system calls for each request, counted by callgrind in all nodes together. In the form of points.py.
 
-One session at a follower sends batches of a fixed size, and the work of idle nodes is subtracted. So a slow or busy machine changes
-the counts very little."""
+One session at a follower sends batches of a fixed size, and the periodic work of the nodes is subtracted. So a slow or busy
+machine changes the counts very little."""
 import contextlib
 import pathlib
 import re
@@ -49,9 +49,9 @@ def ten_at_once(op, part):
 
 # The request of a number, the requests in a batch, and the batches.
 LOADS = {
-    "getData 1x1": (get_data, 1, 2000),
-    "getData 1x200": (get_data, 200, 100),
-    "getChildren of 100, 1x200": (lambda _: (raw_client.GET_CHILDREN, path_and_watch("/keys")), 200, 20),
+    "getData 1x1": (get_data, 1, 3000),
+    "getData 1x200": (get_data, 200, 200),
+    "getChildren of 100, 1x200": (lambda _: (raw_client.GET_CHILDREN, path_and_watch("/keys")), 200, 40),
     "multiRead of 10, 1x200": (ten_at_once(MULTI_READ, get_data), 200, 20),
     "setData 1x1": (set_data, 1, 400),
     "setData 1x200": (set_data, 200, 30),
@@ -65,7 +65,6 @@ class Counted(servers.Troupe):
 
     def __init__(self, executable, size):
         self.executable = executable
-        self._taken = time.monotonic()
         super().__init__(size, SETTINGS)
 
     def spawn(self, node, log):
@@ -75,30 +74,44 @@ class Counted(servers.Troupe):
                                  "--config-file=" + self.path(node, "node.conf")], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def take_counts(self):
-        """Instructions, system calls and seconds since the last call."""
+        """Instructions and system calls since the last call."""
         subprocess.run(["callgrind_control", "--dump", *map(str, self.pids())], check=True, capture_output=True)
-        began, self._taken = self._taken, time.monotonic()
         instructions = calls = 0
         for dump in pathlib.Path(self.directory).glob("*/counts.*"):
             totals = re.search(r"^totals: (\d+) ?(\d*)", dump.read_text(), re.M)
             instructions += int(totals[1])
             calls += int(totals[2] or 0)
             dump.unlink()
-        return instructions, calls, self._taken - began
+        return instructions, calls
 
 
-def send_batches(client, request, size, batches):
+def send_batches(client, request, size, batches, seconds=0):
+    """Spreads them over `seconds`, and returns the time that they took."""
     batch = b"".join(string(struct.pack(">ii", 1, op) + body) for op, body in map(request, range(size)))
-    for _ in range(batches):
+    began = time.monotonic()
+    for number in range(1, batches + 1):
         client.send(batch)
         errors = {client.reply(1)[0] for _ in range(size)}
         if errors != {0}:
             raise servers.Failure("requests have failed with the errors %s" % sorted(errors - {0}))
+        time.sleep(max(0, began + seconds * number / batches - time.monotonic()))
+    return time.monotonic() - began
+
+
+def count_load(ensemble, client, request, size, batches):
+    """The difference between all batches and a few in the same time. A node without any writes would tick less often."""
+    few = max(1, batches // 5 if batches < 100 else 20)
+    send_batches(client, request, size, 1)
+    ensemble.take_counts()
+    seconds = send_batches(client, request, size, batches + few)
+    busy = ensemble.take_counts()
+    send_batches(client, request, size, few, seconds)
+    instructions, calls = (max(0, more - less) / (size * batches) for more, less in zip(busy, ensemble.take_counts()))
+    return {"value": instructions, "calls": calls}
 
 
 def count(executable, how):
     """{load: run}"""
-    runs = {}
     with contextlib.closing(Counted(executable, how.nodes)) as ensemble:
         ensemble.kill_all()
         ensemble.start_all()
@@ -107,18 +120,7 @@ def count(executable, how):
             client.connect(timeout_ms=120_000)
             for path in "/created", "/keys", *map(key, range(KEYS)):
                 client.request(raw_client.CREATE, create_body(path, VALUE))
-            ensemble.take_counts()
-            time.sleep(how.seconds)
-            idle_instructions, idle_calls, idle_s = ensemble.take_counts()
-            for name, (request, size, batches) in LOADS.items():
-                send_batches(client, request, size, 2)
-                ensemble.take_counts()
-                send_batches(client, request, size, how.size(batches))
-                instructions, calls, seconds = ensemble.take_counts()
-                requests = size * how.size(batches)
-                runs[name] = {"value": (instructions - idle_instructions * seconds / idle_s) / requests,
-                              "calls": max(0, calls - idle_calls * seconds / idle_s) / requests}
-    return runs
+            return {name: count_load(ensemble, client, request, size, how.size(batches)) for name, (request, size, batches) in LOADS.items()}
 
 
 def instructions(machine, how):

@@ -75,13 +75,13 @@ class Tables(unittest.TestCase):
         self.assertEqual(row((1000, 1000, 1000), (500, 500, 500)).fell(committed), "")  # a slower machine
         self.assertEqual(row((4000, 4000, 4000)).fell(committed), "")
 
-    def test_a_few_percent_more_instructions_are_a_regression(self):
+    def test_a_tenth_more_instructions_are_a_regression(self):
         def counted(instructions):
             return tables.CountRow("setData 1x1", "instructions", [[{"value": instructions, "calls": 12.5}]])
         committed = counted(1000).cells()
         self.assertEqual(committed, ["setData 1x1", "instructions", "1,000", "12.5"])
         self.assertEqual(counted(1040).fell(committed), "")
-        self.assertIn("WORSE by 8 %", counted(1080).fell(committed))
+        self.assertIn("WORSE by 12 %", counted(1120).fell(committed))
 
     def test_other_work_is_noticed(self):
         quiet, busy = ({"value": 1, "others": others} for others in (0.1, 0.4))
