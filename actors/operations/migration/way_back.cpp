@@ -20,10 +20,15 @@ void require_same_hold(const commit::way_back_answer& now, const tree::hold& hel
     throw refused("the hold was cancelled, so its export is outdated: delete it, and never start ZooKeeper on it");
 }
 
+bool runs_on_export(const server_report& server, const tree::hold& held) {
+  const auto epoch = epoch_of(server.zxid);
+  return epoch >= held.export_epoch && epoch < held.export_epoch + tree::epochs_per_export;
+}
+
 std::string why_not_served(const std::vector<server_report>& servers, const tree::hold& held) {
   for (const auto& server : servers) {
     if (server.mode.empty() || server.mode == "read-only") continue;
-    if (server.mode == "standalone" && server.zxid >= held.export_zxid())
+    if (server.mode == "standalone" && runs_on_export(server, held))
       return server.address + " runs standalone: stop it, and list all servers in its zoo.cfg";
     return server.address + " serves other data than the export (zxid " + to_hex(server.zxid) +
            "): stop all servers, move their version-2 folders out of dataDir and dataLogDir, and copy the export to "
@@ -49,9 +54,7 @@ bool serves_export(const server_report& server, const tree::hold& held) {
   // Several standalone servers would each have a tree of their own.
   const bool is_only_server = server.mode == "standalone" && held.servers.find(',') == std::string::npos;
   const bool has_quorum = server.mode == "leader" || server.mode == "follower" || server.mode == "observer";
-  const auto epoch = epoch_of(server.zxid);
-  return (has_quorum || is_only_server) && !server.is_troupe && epoch >= held.export_epoch &&
-         epoch < held.export_epoch + tree::epochs_per_export;
+  return (has_quorum || is_only_server) && !server.is_troupe && runs_on_export(server, held);
 }
 
 commit::way_back_answer way_back::ask(const commit::way_back_order& order, waiting& wait,
