@@ -160,7 +160,8 @@ std::optional<introductions::outcome> introductions::find_conflict(const introdu
 bool introductions::cannot_join(const membership& ensemble) const {
   if (self_.log.last() == 0) return false;
   // An ensemble serves without an id until all its members have taken part, so zxids alone would let any later ensemble take it over.
-  if (self_.current_epoch != 0 && ensemble.find(self_.id()) == nullptr) return true;
+  const bool is_known = self_.ensemble().identity.id == ensemble.identity.id;
+  if (self_.current_epoch != 0 && !is_known && ensemble.find(self_.id()) == nullptr) return true;
   const auto& theirs = ensemble.identity;
   // An uncommitted founding record can only be superseded by one of a later epoch.
   const auto& proposed = self_.members.logged().identity;
