@@ -117,7 +117,7 @@ class Resizing(EditScenario):
         ensemble.reset_configuration()
         ensemble.start()
         if SERVER is zoo_servers.Troupe:  # ZooKeeper serves at once, even if the server lacks acknowledged writes.
-            finding = wait_for_finding("--server=" + ensemble.connect, "no-quorum")
+            finding = wait_for_finding("--server=" + ensemble.connect, "no-quorum", "only 1 of 3 voters")
             self.assertIn("Mark nodes 2 and 3 with `:observer`", finding["remedies"][0]["text"])
             ensemble.nodes, ensemble.observers = [1, 2, 3], {2, 3}
             ensemble.reset_configuration(2, 3)
