@@ -62,14 +62,18 @@ std::size_t end_of_quoted(std::string_view line, std::size_t at) {
 
 bool in_word(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.'; }
 
-/// More than five digits would overflow CAF's nanoseconds.
-bool is_number_of_days(std::string_view word) {
-  return word.size() >= 2 && word.size() <= 6 && word.ends_with('d') &&
-         word.find_first_not_of("0123456789") == word.size() - 1;
+/// CAF knows neither days nor weeks.
+std::optional<int> hours_of(std::string_view word) {
+  constexpr unsigned most_days = 99'999;  // CAF's nanoseconds overflow soon after that.
+  if (!word.ends_with('d') && !word.ends_with('w')) return std::nullopt;
+  const unsigned days_per_unit = word.ends_with('w') ? 7 : 1;
+  const auto count = parse_integer<unsigned>(word.substr(0, word.size() - 1));
+  if (!count || *count > most_days / days_per_unit) return std::nullopt;
+  return static_cast<int>(*count * days_per_unit * 24);
 }
 
 std::string plain_word(std::string_view word) {
-  if (is_number_of_days(word)) return std::to_string(24 * std::stoi(std::string(word))) + "h";
+  if (const auto hours = hours_of(word)) return std::to_string(*hours) + "h";
   const auto small = lower_case(word);
   return small == "true" || small == "false" ? small : std::string(word);
 }

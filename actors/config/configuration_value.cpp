@@ -6,6 +6,8 @@
 #include <charconv>
 #include <utility>
 
+#include "base/plain_text.hpp"
+
 namespace troupe {
 namespace {
 
@@ -67,6 +69,15 @@ std::optional<std::size_t> parse_size(const std::string& text) {
     return number * factor;
   }
   return std::nullopt;
+}
+
+std::optional<std::int64_t> parse_duration_ms(const caf::config_value& value) {
+  constexpr std::int64_t ns_per_ms = 1'000'000;
+  const auto* text = caf::get_if<std::string>(&value);
+  const auto unquoted = text != nullptr ? caf::config_value::parse(plain_syntax(*text)) : value;
+  const auto* span = unquoted ? caf::get_if<caf::timespan>(&*unquoted) : nullptr;
+  if (span == nullptr || span->count() % ns_per_ms != 0) return std::nullopt;
+  return span->count() / ns_per_ms;
 }
 
 std::string value_text(const caf::config_value& value) {

@@ -1,7 +1,6 @@
 /// The values of the keys `members`, `request-types` and `actors`, which are lists of maps.
 
 #include <algorithm>
-#include <caf/timespan.hpp>
 
 #include "actors/config/value_types.hpp"
 
@@ -71,7 +70,6 @@ problem read_request_type(const caf::config_value& value, std::vector<request_ty
   for (const auto& [key, entry] : *map) {
     const auto* text = caf::get_if<std::string>(&entry);
     const auto* number = caf::get_if<std::int64_t>(&entry);
-    const auto* span = caf::get_if<caf::timespan>(&entry);
     const auto bad = [&k = key, &o = entry](const std::string& wanted) {
       return "a list with " + wanted + " for " + k + ", not " + value_text(o);
     };
@@ -86,10 +84,9 @@ problem read_request_type(const caf::config_value& value, std::vector<request_ty
       if (flag == nullptr) return bad("true or false");
       limits.is_default = *flag;
     } else if (key == "time") {
-      constexpr std::int64_t ms = 1'000'000;
-      if (span == nullptr || span->count() % ms != 0 || span->count() < ms || span->count() > max_request_type_ms * ms)
-        return bad("whole milliseconds from 1ms to 1s");
-      limits.time_ms = span->count() / ms;
+      const auto ms = parse_duration_ms(entry);
+      if (!ms || *ms < 1 || *ms > max_request_type_ms) return bad("whole milliseconds from 1ms to 1s");
+      limits.time_ms = *ms;
     } else if (key == "request" || key == "reply") {
       const auto bytes = text != nullptr ? parse_size(*text) : std::nullopt;
       if (!bytes || *bytes > (key == "reply" ? max_reply_bytes : largest_request))

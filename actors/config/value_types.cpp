@@ -1,7 +1,5 @@
 #include "actors/config/value_types.hpp"
 
-#include <caf/timespan.hpp>
-
 #include "base/base64.hpp"
 #include "base/text.hpp"
 
@@ -24,13 +22,12 @@ problem byte_size::parse(const caf::config_value& value, std::size_t& to) const 
 std::string byte_size::print(std::size_t bytes) const { return bytes < low ? "" : troupe::quoted(size_text(bytes)); }
 
 problem duration::parse(const caf::config_value& value, std::int64_t& ms) const {
-  const auto* span = caf::get_if<caf::timespan>(&value);
-  if (span == nullptr || span->count() % ns_per_ms != 0 || span->count() < low_ms * ns_per_ms ||
-      span->count() > high_ms * ns_per_ms) {
+  const auto given_ms = parse_duration_ms(value);
+  if (!given_ms || *given_ms < low_ms || *given_ms > high_ms) {
     return "a duration in whole milliseconds from " + print_for_manual(low_ms) + " to " + print_for_manual(high_ms) +
-           ", without quotes and with the unit ms, s, min, h or d";
+           ", with the unit ms, s, min, h, d or w";
   }
-  ms = span->count() / ns_per_ms;
+  ms = *given_ms;
   return {};
 }
 

@@ -132,12 +132,18 @@ TEST_CASE("an unknown key is refused with its line and the key that was probably
   CHECK(contains(e, "did you mean 'tick'?"));
 }
 
-TEST_CASE("a duration may be given in days") {
-  const auto result = parse("[troupe]\ndata-dir = \"7d\"\nbackup = {to = \"/backups\", keep-for = 7d}\n");
-  REQUIRE(result.errors.empty());
-  CHECK(result.config.backup.keep_for_ms == 604'800'000);
-  CHECK(result.config.data_dir.filename() == "7d");
-  CHECK(contains(complaint("backup = {to = \"/backups\", keep-for = \"7d\"}"), "without quotes"));
+TEST_CASE("a duration may be given in days or weeks, with or without quotes") {
+  for (const std::string week : {"7d", "1w", "\"7d\"", "\"1w\"", "\"168h\""}) {
+    CAPTURE(week);
+    const auto result = parse("[troupe]\ndata-dir = \"7d\"\nbackup = {to = \"/backups\", keep-for = " + week + "}\n");
+    REQUIRE(result.errors.empty());
+    CHECK(result.config.backup.keep_for_ms == 604'800'000);
+    CHECK(result.config.data_dir.filename() == "7d");
+  }
+  for (const std::string wrong : {"", "7", "w", "1w2d", "1h 30min", "1month", "-1w", "99999w"}) {
+    CAPTURE(wrong);
+    CHECK(contains(complaint("backup = {to = \"/backups\", keep-for = \"" + wrong + "\"}"), "h, d or w"));
+  }
 }
 
 TEST_CASE("a value of the wrong type is refused whatever the type of the key") {
@@ -211,7 +217,7 @@ TEST_CASE("a syntax error is told with its line") {
 
 TEST_CASE("the line of a syntax error is right in a file that begins with a comment or an empty line") {
   for (const std::string first : {"; comment\n", "# comment\r\n", "\n"})
-    for (const auto* rest : {"[troupe]\ntick = = 1\n", "[troupe]\ntick = 1w\n"})
+    for (const auto* rest : {"[troupe]\ntick = = 1\n", "[troupe]\ntick = 1y\n"})
       CHECK(contains(parse(first + rest).errors.at(0), "node.conf:3: syntax error"));
 }
 
