@@ -25,7 +25,11 @@ target_link_libraries(troupe_testing PUBLIC troupe_async PRIVATE troupe_sockets)
 if(TARGET caf::core)
   troupe_add_folder(troupe_io STATIC actors/io EXCLUDE ${socket_sources} PIC HEADERS client)
   target_link_libraries(troupe_io PUBLIC troupe_sockets caf::core Threads::Threads)
-  troupe_add_folder(troupe_client STATIC actors/client INCLUDE "^actors/client/[^/]*$" PIC HEADERS client)
+  # A node needs the client actor for custom actors, but not the blocking client, which instantiates CAF's templates for every request.
+  troupe_add_folder(troupe_client_actor OBJECT actors/client INCLUDE "^actors/client/[^/]*$" EXCLUDE /blocking PIC HEADERS client)
+  target_link_libraries(troupe_client_actor PRIVATE troupe_io troupe_client_core)
+  troupe_add_folder(troupe_client STATIC actors/client INCLUDE "^actors/client/blocking" PIC HEADERS client)
+  target_sources(troupe_client PRIVATE $<TARGET_OBJECTS:troupe_client_actor>)
   target_include_directories(troupe_client PUBLIC $<${TROUPE_TREE_INTERFACE}:${PROJECT_SOURCE_DIR}/include>)
   target_link_libraries(troupe_client PUBLIC troupe_io troupe_client_core)
   troupe_add_folder(troupe_recipes STATIC actors/client/recipes EXCLUDE /logic/ PIC HEADERS client)
@@ -57,7 +61,7 @@ troupe_add_folder(troupe_kerberos STATIC actors/kerberos COLD)
 target_link_libraries(troupe_kerberos PUBLIC troupe_base PRIVATE PkgConfig::kerberos PkgConfig::pcre2)
 
 # The blocking ZooKeeper client of the tools and the console.
-troupe_add_folder(troupe_zkclient STATIC actors/zkclient HEADERS pure)
+troupe_add_folder(troupe_zkclient STATIC actors/zkclient HEADERS pure COLD)
 target_link_libraries(troupe_zkclient PUBLIC troupe_io troupe_schema troupe_kerberos PRIVATE troupe_tree)
 
 # The protocol of the mirror of a running ZooKeeper, and of the cut-over.
@@ -73,8 +77,8 @@ pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
 set(libraries troupe_io troupe_zkclient troupe_commit troupe_watch troupe_zab troupe_status troupe_persistence troupe_backup
     troupe_mirror troupe_operations_migration spdlog::spdlog PkgConfig::microhttpd PkgConfig::systemd OpenSSL::SSL ${CMAKE_DL_LIBS})
 set(cold_folders admin backup config http mirror node)
-add_library(troupe_actors STATIC)
-target_link_libraries(troupe_actors PUBLIC ${libraries} PRIVATE troupe_client)
+add_library(troupe_actors STATIC $<TARGET_OBJECTS:troupe_client_actor>)
+target_link_libraries(troupe_actors PUBLIC ${libraries} PRIVATE troupe_client_core)
 troupe_subfolders(folders */*.cpp)
 list(REMOVE_ITEM folders io client kerberos zkclient)
 foreach(folder IN LISTS folders)

@@ -22,12 +22,14 @@ endforeach()
 find_library(ZSTD zstd REQUIRED)
 find_package(CURL 7.88 REQUIRED)
 find_package(EXPAT REQUIRED)
-# Only the repository works on each znode and transaction. The other folders decide, and wait for I/O.
-troupe_add_folder(troupe_backup_repository OBJECT persistence/backup/repository HEADERS pure)
+# Only the repository works on each znode and transaction. The other folders decide, and wait for I/O. They share the
+# templates for JSON with the manifest.
+troupe_add_folder(troupe_backup_repository OBJECT persistence/backup/repository EXCLUDE /manifest HEADERS pure)
 target_link_libraries(troupe_backup_repository PRIVATE ${libraries})
 set_property(GLOBAL APPEND PROPERTY TROUPE_HOT_TARGETS troupe_backup_repository)
 troupe_add_folder(troupe_backup STATIC persistence/backup EXCLUDE /repository/ ONE_BATCH HEADERS pure COLD)
-target_sources(troupe_backup PRIVATE $<TARGET_OBJECTS:troupe_backup_repository>)
+target_sources(troupe_backup PRIVATE backup/repository/manifest.cpp $<TARGET_OBJECTS:troupe_backup_repository>)
+set_source_files_properties(backup/repository/manifest.cpp PROPERTIES UNITY_GROUP persistence_backup)
 target_link_libraries(troupe_backup PUBLIC troupe_backup_state troupe_orders troupe_persistence
                       PRIVATE ${ZSTD} OpenSSL::Crypto CURL::libcurl EXPAT::EXPAT)
 

@@ -103,10 +103,10 @@ void checkpointer::set_lacks_space(bool lacks_space) {
   if (std::exchange(lacks_space_, lacks_space) == lacks_space) return;
   to_.log_writer.send(msg::checkpoint_space{lacks_space});
   if (!lacks_space) return spdlog::info("the checkpoint no longer waits for disk space");
-  spdlog::error(
+  spdlog::error(fmt::format(
       "the checkpoint waits for disk space, and the transaction log grows meanwhile: its changes need a second file, "
       "or new pages in the first. Keep twice the checkpoint's {} MiB plus 64 MiB free",
-      state_->size_bytes() >> 20);
+      state_->size_bytes() >> 20));
 }
 
 void checkpointer::announce_checkpoint(zxid_t zxid) {

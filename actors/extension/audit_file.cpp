@@ -118,7 +118,7 @@ void audit_file::recover() {
     }
     auto begin = end == 0 ? tail.npos : tail.rfind('\n', end - 1);
     begin = begin == tail.npos ? 0 : begin + 1;
-    auto j = nlohmann::json::parse(tail.substr(begin, end - begin));
+    auto j = nlohmann::ordered_json::parse(tail.substr(begin, end - begin));
     bool gap = j.at("type") == "gap";
     auto zxid = number_of(j.at(gap ? "first" : "zxid").get<std::string>());
     if (lines == 0) {
