@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <exception>
 #include <map>
+#include <memory>
 #include <optional>
 
 #include "base/did_you_mean.hpp"
@@ -53,6 +54,13 @@ TROUPE_SUBCOMMANDS(TROUPE_DECLARE)
 namespace {
 
 namespace tools = troupe::tools;
+
+/// Each further long name of an option is a former name, which only the manual page lists.
+class help_formatter final : public CLI::Formatter {
+  std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
+    return option->get_lnames().size() > 1 ? option->get_name() : Formatter::make_option_name(option, is_positional);
+  }
+};
 
 std::map<std::string, tools::run_command> add_subcommands(CLI::App& app) {
   std::map<std::string, tools::run_command> by_name;
@@ -100,6 +108,7 @@ int parse_and_run(int argc, char** argv) {
       "Troupe: a coordination service for ZooKeeper's clients.\n"
       "Exit codes: 0 success, 1 the operation failed, 2 invalid arguments or configuration."};
   app.name("troupe");
+  app.formatter(std::make_shared<help_formatter>());
   app.set_version_flag("--version", "troupe " TROUPE_VERSION);
   app.require_subcommand(1);
 

@@ -58,11 +58,22 @@ class CommandLine(harness.CommandTest):
     def test_an_unknown_option_is_named(self):
         self.assert_refused(harness.run("up", f"--dir={self.dir}/e", "--nodez=3"), "--nodez=3")
 
-    def test_the_shell_says_where_its_own_options_belong(self):
-        server = "--server=127.0.0.1:%d" % harness.free_ports(1)
-        code, _, err = harness.run("cli", server, "get", "/a", server)
-        self.assertEqual(code, 1)
-        self.assertIn("belong before the command", err)
+    def test_the_options_of_the_shell_may_follow_its_command(self):
+        ensemble = harness.Ensemble(1)
+        self.addCleanup(ensemble.close)
+        server = f"--server={ensemble.connect}"
+        self.assertEqual(harness.run("cli", "create", "/a", server, "--", "--json")[0], 0)
+        for words in (["get", "/a", server], ["get", "-server", ensemble.connect, "/a"], ["get /a", f"--dir={ensemble.directory}"]):
+            self.assertEqual(harness.run("cli", *words), (0, "--json\n", ""))
+        self.assertEqual(harness.run("cli", "find", "/", "-data", "--json", server), (0, "/a\n", ""))
+        self.assertEqual(harness.run("cli", "get", "/a", "--json", server), harness.run("cli", "--json", server, "get", "/a"))
+        self.assertIn("cannot be part of a quoted line", harness.run("cli", server, "get /a --json")[2])
+
+    def test_the_help_of_restore_begins_with_the_usual_options(self):
+        out = harness.run("restore", "--help")[1]
+        usual = out.split("\nOptions:\n")[1].split("\n\n")[0]
+        self.assertEqual(set(re.findall(r"(?m)^  (--[a-z-]+)", usual)),
+                         {"--config-file", "--zoo-cfg", "--to-time", "--to-zxid", "--path", "--delete", "--replace", "--dry-run", "--yes"})
 
     def test_a_missing_option_is_named(self):
         for name in ("up", "down"):

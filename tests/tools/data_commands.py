@@ -147,7 +147,7 @@ class Running(OneNode):
     def test_a_restoration_that_is_dry_or_refused_makes_nothing(self):
         restoring = ("restore", f"--from={self.backed_up()[0]}", f"--into={self.dir}/new")
         self.assertIn("nothing was changed", self.output_of(*restoring, "--dry-run"))
-        self.assert_refused(harness.run(*restoring, "--path=/app"), "--into excludes --path")
+        self.assert_refused(harness.run(*restoring, "--path=/app"), "--path excludes --into")
         self.assertIn("is not empty", harness.run(*restoring, f"--into={self.data}")[2])
         self.assertFalse((self.dir / "new").exists())
 

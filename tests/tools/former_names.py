@@ -95,10 +95,12 @@ class FormerNames(SingleNodeTest):
             with mock.patch.dict(os.environ, TROUPE_TLS_AUTHORITIES=missing, TROUPE_TLS_CA=good):
                 self.assertEqual(harness.run(command, server, *rest)[0], 0)
 
-    def test_the_other_commands_have_both_names_of_their_options(self):
-        for command in "status", "why":
-            self.assertIn("--tls-ca,--tls-authorities", harness.run(command, "--help")[1])
-        self.assertIn("--restore-id,--ensemble-id,--mark", harness.run("restore", "--help")[1])
+    def test_former_names_of_options_are_in_the_manual_page_and_not_in_the_help(self):
+        self.assertEqual(harness.run(f"--write-manual={self.dir}")[0], 0)
+        tls = ["--tls-ca", "--tls-authorities"]
+        for command, names in ("status", tls), ("why", tls), ("restore", ["--restore-id", "--ensemble-id", "--mark"]):
+            self.assertIn(", ".join(names), (self.dir / f"man/man1/troupe-{command}.1").read_text().replace("\\-", "-"))
+            self.assertIn(f"\n  {names[0]} ", harness.run(command, "--help")[1])
 
     def test_an_ensemble_runs_with_former_keys_subcommands_and_metrics(self):
         self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "127.0.0.1")[0], 0)

@@ -10,7 +10,19 @@ namespace {
 
 constexpr std::string_view white_space = " \t\r\n\f\v";
 
-/// Whether `option` is one of `known`, and whether it takes a value.
+bool is_number(const std::string& text) {
+  return text.size() > 1 && std::all_of(text.begin() + 1, text.end(), [](unsigned char c) { return std::isdigit(c); });
+}
+
+command_error unrecognized_option(const std::string& word) {
+  std::string advice = "Put -- before data that begins with -";
+  if (word.starts_with("--") || word == "-server")
+    advice = "Options of troupe cli, such as --server, cannot be part of a quoted line or a script. " + advice;
+  return command_error("Unrecognized option: " + word, advice);
+}
+
+}  // namespace
+
 std::optional<bool> takes_value(std::string_view known, std::string_view option) {
   for (std::size_t at = 0; at < known.size();) {
     const auto end = std::min(known.find(' ', at), known.size());
@@ -22,19 +34,6 @@ std::optional<bool> takes_value(std::string_view known, std::string_view option)
   }
   return {};
 }
-
-bool is_number(const std::string& text) {
-  return text.size() > 1 && std::all_of(text.begin() + 1, text.end(), [](unsigned char c) { return std::isdigit(c); });
-}
-
-command_error unrecognized_option(const std::string& word) {
-  std::string advice = "Put -- before data that begins with -";
-  if (word.starts_with("--") || word == "-server")
-    advice = "Options of troupe cli, such as --server, belong before the command. " + advice;
-  return command_error("Unrecognized option: " + word, advice);
-}
-
-}  // namespace
 
 std::vector<piece> split(std::string_view line) {
   std::vector<piece> found;

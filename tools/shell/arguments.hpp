@@ -6,6 +6,7 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -35,6 +36,9 @@ std::vector<piece> split(std::string_view line);
 /// The commands of a line. A ';' that is a word, or ends one, ends a command only if the next word names a command, since zkCli
 /// knows no ';' and people's data have it.
 std::vector<words> commands_of(std::string_view line, const std::function<bool(const std::string&)>& is_command);
+
+/// Nothing if `option` is not one of `known`, a list as `arguments` takes it.
+std::optional<bool> takes_value(std::string_view known, std::string_view option);
 
 class arguments {
  public:

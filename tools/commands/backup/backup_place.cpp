@@ -125,7 +125,7 @@ void complete(backup_place& place) {
   if (place.source.empty()) return;
   if (place.config.on())
     throw usage_error(
-        "with a configuration file, its key `backup` names the repository; omit --from, --repository, --put, --get, "
+        "with a configuration file, its key `backup` names the repository; omit --repository, --put, --get, "
         "--list and --remove, or use --set=backup=...");
   const auto& node = place.node.emplace(config_of(place.source));
   if (!node.backup.on())

@@ -257,15 +257,15 @@ int restore_command(restore_options& o) {
 }
 
 void add_moment_options(CLI::App& command, restore_options& o) {
-  command.option_defaults()->group("The moment (default: the end of the archive)");
   command
       .add_option("--to-time", o.to_time,
                   "includes the transactions up to this time: 2026-01-31T23:59:59Z, with an offset such as +02:00,\n"
                   "\"2026-01-31 23:59 local\", or \"10 minutes ago\". Without a zone: UTC")
       ->type_name("TIME");
-  command.add_option("--to-zxid", o.to_zxid, "the last transaction that is included")
+  command.add_option("--to-zxid", o.to_zxid, "the last transaction that is included (default: the end of the archive)")
       ->type_name("ZXID")
       ->excludes("--to-time");
+  command.option_defaults()->group("Special cases");
   command
       .add_option("--backup", o.name,
                   "the base backup, as `troupe backup list` prints it (the newest that reaches the moment)")
@@ -286,7 +286,9 @@ void add_directory_options(CLI::App& command, restore_options& o) {
       command
           .add_option("--into", o.into, "an empty data-dir of a new ensemble; repeatable, for each node of a machine")
           ->type_name("DATA-DIR")
-          ->allow_extra_args(false);
+          ->allow_extra_args(false)
+          ->excludes("--path")
+          ->excludes("--delete");
   command.add_flag("--drill", o.drill, "the restored ensemble never writes backups")->needs(into);
   command
       .add_option("--restore-id,--ensemble-id,--mark", o.mark,
@@ -310,34 +312,31 @@ void group_options(CLI::App& command, const char* group, std::initializer_list<c
 }  // namespace
 
 run_command add_restore(CLI::App& app) {
-  constexpr auto ensemble = "The whole ensemble";
-  constexpr auto subtree = "A subtree, into a running ensemble";
   auto options = std::make_shared<restore_options>();
   auto* command =
       app.add_subcommand("restore",
                          "Restores an ensemble from a backup. Run it on the machine of one voter, with its\n"
                          "--config-file or --zoo-cfg: it prints a plan and asks, and the other nodes follow.");
   command->add_flag("--dry-run", options->dry_run, "only prints what would be restored, and what would be lost");
-  command->option_defaults()->group(ensemble);
+  add_path_option(*command, options->path, "restores only this subtree, by writes to the running ensemble");
+  command->add_flag("--delete", options->remove, "with --path: deletes the znodes that are not in the backup");
   command->add_flag("--replace", options->replace,
                     "also replaces nodes that serve; with --into, the data of a stopped node.\n"
                     "The old files move to DATA-DIR/before-TIME");
   command->add_flag("--yes", options->yes, "does not ask");
+  add_moment_options(*command, *options);
   command->add_flag("--ignore-lease", options->ignore_lease,
                     "restores at once, although the repository or a fence shows that unreachable nodes may serve");
-  add_moment_options(*command, *options);
   command->option_defaults()->group("The repository (default: that of the configuration)");
   add_place_options(*command, options->place, options->ensemble, "--from");
   for (auto* option : command->get_options())
     if (option->get_name().starts_with("--s3-")) option->group("A repository in S3");
-  group_options(*command, ensemble, {"--config-file", "--zoo-cfg", "--dir", "--set", "--property", "--as-started"});
-  group_options(*command, subtree,
-                {"--server", "--auth", "--sasl", "--kerberos", "--jaas", "--tls-ca", "--tls-certificate"});
+  group_options(*command, "Options", {"--config-file", "--zoo-cfg"});
+  group_options(*command, "Other ways to name the ensemble",
+                {"--server", "--dir", "--set", "--property", "--as-started"});
+  group_options(*command, "Logging in, for --path",
+                {"--auth", "--sasl", "--kerberos", "--jaas", "--tls-ca", "--tls-certificate"});
   add_directory_options(*command, *options);
-  command->option_defaults()->group(subtree);
-  add_path_option(*command, options->path, "the subtree to restore")->excludes("--into");
-  command->add_flag("--delete", options->remove, "deletes the znodes of the subtree that are not in the backup")
-      ->excludes("--into");
   return [options] { return restore_command(*options); };
 }
 

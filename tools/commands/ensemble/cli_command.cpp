@@ -20,7 +20,12 @@ namespace troupe::tools::cli {
 
 namespace {
 
-/// The options in front of the command, which begins where the first word without a minus stands.
+/// Without its dashes. Empty if the word is not an option.
+std::string option_text(const std::string& word) {
+  return word.starts_with('-') ? word.substr(word.starts_with("--") ? 2 : 1) : "";
+}
+
+/// Separates the options of `troupe cli` from the command, which begins at the first word without a minus.
 class command_line_options {
  public:
   command_line_options(const words& given, bool like_zkcli) : given_(given) {
@@ -28,15 +33,33 @@ class command_line_options {
     ensemble_parser_.set_help_flag();
     ensemble_.add_to(ensemble_parser_);
     if (like_zkcli) properties_ = client_flags();
-    while (at_ < given_.size() && given_[at_].size() > 1 && given_[at_][0] == '-') read(given_[at_++]);
+    while (at_ < given_.size() && given_[at_].size() > 1 && given_[at_][0] == '-') {
+      const auto& word = given_[at_++];
+      if (!read(word) && !like_zkcli) throw command_error("unknown option " + word + " (`troupe cli --help`)");
+    }
+    if (!like_zkcli) read_command();
+    command.insert(command.end(), given_.begin() + static_cast<std::ptrdiff_t>(at_), given_.end());
     apply_ensemble_options();
     read_java_files();
-    command.assign(given_.begin() + static_cast<std::ptrdiff_t>(at_), given_.end());
   }
   shell_options shell;
   words command;
 
  private:
+  /// Up to "--". Options of one letter belong to the command, and so do the values of the command's options.
+  void read_command() {
+    const auto* known = at_ < given_.size() ? find_command(given_[at_]) : nullptr;
+    while (at_ < given_.size() && given_[at_] != "--") {
+      const auto& word = given_[at_++];
+      const auto option = option_text(word);
+      const bool is_long = word == "-server" || (word.starts_with("--") && option.size() > 1 && option[1] != '=');
+      if (is_long && read(word)) continue;
+      command.push_back(word);
+      const bool has_value = known != nullptr && cli::takes_value(known->options, option).value_or(false);
+      if (has_value && at_ < given_.size()) command.push_back(given_[at_++]);
+    }
+  }
+
   void apply_ensemble_options() {
     try {
       ensemble_parser_.parse(words{});
@@ -61,8 +84,9 @@ class command_line_options {
     }
   }
 
-  void read(const std::string& word) {
-    auto name = word.substr(word.starts_with("--") ? 2 : 1);
+  /// False if the option is unknown.
+  bool read(const std::string& word) {
+    auto name = option_text(word);
     const auto equals = name.find('=');
     const auto value = [&] {
       if (equals != std::string::npos) return word.substr(word.find('=') + 1);
@@ -91,9 +115,10 @@ class command_line_options {
       if (option->get_items_expected_max() <= 1) option->clear();  // the last value counts, as in zkCli
       const bool is_bare_flag = option->get_items_expected_max() == 0 && equals == std::string::npos;
       option->add_result(is_bare_flag ? option->get_flag_value(name, "") : value());
-    } else if (!shell.like_zkcli) {
-      throw command_error("unknown option " + word + " (`troupe cli --help`)");
+    } else {
+      return false;
     }
+    return true;
   }
 
   const words& given_;
