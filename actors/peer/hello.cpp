@@ -170,7 +170,8 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
                                         : fmt::format("expects node {}, but this is node {}", h.getTo(), o.self);
     }
     // A node without data does not know the ensemble's level, nor the members that were added after its file was written.
-    const bool allows_strangers = std::max(level, h.getOldest()) >= strangers_since;
+    // After a crash the peer may not know the level either, but its transaction log has the membership change.
+    const bool allows_strangers = std::max(level, h.getOldest()) >= strangers_since || out.members_version != 0;
     if (out.error.empty() && (h.getFrom() == 0 || (out.stranger && !allows_strangers)))
       out.error = fmt::format("claims to be node {}, which is not a peer in `members`", h.getFrom());
     out.from = h.getFrom();

@@ -144,6 +144,16 @@ TEST_CASE_FIXTURE(empty_node,
   CHECK(dial(serving(2, "", original)) == "b");
 }
 
+TEST_CASE_FIXTURE(empty_node, "a node without data accepts an added member that has forgotten the feature level") {
+  auto added = serving(6, "", original);
+  const auto refusal = [&] {
+    return peer::check_hello(rules.settings(), peer::make_hello(added, 1, first_level), first_level).error;
+  };
+  CHECK(refusal() == "claims to be node 6, which is not a peer in `members`");
+  added.members_version = 5;
+  CHECK(refusal().empty());
+}
+
 TEST_CASE("a recovered ensemble reaches a node that has bootstrapped itself, which keeps its own mark") {
   auto recovered = admitting_node(2, 20);
   recovered.mark = "recovered";
