@@ -69,8 +69,8 @@ struct peer_state {
   /// The log has records up to the origin, so the node wrote them alone: restored and imported data is a checkpoint only.
   /// A node that has set corrupt files aside keeps its origin, but has no such records.
   const bool origin_is_standalone;
-  /// A peer whose data has no identity and is not empty, if one was linked since the start: then a blank node must not bootstrap.
-  node_id peer_with_data = 0;
+  /// Since the start, a peer has shown data without announcing its members. A blank node must then not bootstrap.
+  bool knows_of_other_data = false;
   node_id accepted_from = 0;  ///< who proposed accepted_epoch; 0: that was before this process started
   epoch_t epoch_floor = 0;    ///< largest accepted epoch that a voter told us of
   /// Our files are a copy, so that we may have forgotten acks and promises. It ends with the first epoch that we enter.

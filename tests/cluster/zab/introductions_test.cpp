@@ -187,6 +187,16 @@ TEST_CASE("a blank node does not bootstrap once a peer has said that it has data
   CHECK(blank.peer.current_epoch() == 0);
 }
 
+TEST_CASE("a blank node that has joined a restored ensemble does not bootstrap, even before any introduction") {
+  for (const bool has_joined : {false, true}) {
+    node blank(1, 1);
+    if (has_joined) blank.peer.on_joined_history(blank.fx);
+    blank.peer.lead(0, blank.fx);
+    finish_writes(blank);
+    CHECK((blank.peer.current_epoch() == 0) == has_joined);
+  }
+}
+
 TEST_CASE("a node with standalone data stops before another history is appended to it or replaces it") {
   constexpr zxid_t last = make_zxid(1, 7);
   for (const bool standalone : {true, false}) {
