@@ -26,6 +26,8 @@ zxid_t recorded_commit_point(const node_files& node) {
   const bool is_logged = point != 0 && node_log(node).record_at(point);
   const persistence::lmdb_state checkpoint(node.data / "state", persistence::storage_settings{}.map_size_bytes,
                                            *node.on);
+  // A checkpoint that was copied from the leader is in place a moment before the log continues it.
+  if (node_log(node).is_replaced()) return 0;
   return std::max(checkpoint.zxid(), is_logged ? point : 0);
 }
 
