@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/text.hpp"
+#include "cluster/members/mismatch.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/links.hpp"
 #include "cluster/status/member_rules.hpp"
@@ -68,7 +69,10 @@ std::string unreachable_text(const ensemble_view& view, node_id id) {
   const auto* node = view.find(id);
   const bool has_reason = node != nullptr && !node->connection_problem.empty();
   if (view.report_of(id) != nullptr) text += " runs, but";
-  return text + " is unreachable" + (has_reason ? ": " + node->connection_problem : "");
+  text += " is unreachable" + (has_reason ? ": " + node->connection_problem : "");
+  if (has_reason && node->connection_problem.ends_with(zab::peer_has_not_served))
+    text += ". If it has no data, it joins once `members` in its file has the current addresses";
+  return text;
 }
 
 std::string missing_text(const ensemble_view& view, const electorate& voters) {

@@ -20,6 +20,13 @@ constexpr int looks_until_finished = 20;
 
 std::filesystem::path directory_of(node_id id) { return small_storage(id).directory; }
 
+bool lists_former_address(const std::vector<zab::member>& listed, const zab::membership& members) {
+  return std::ranges::any_of(listed, [&](const auto& one) {
+    const auto* member = members.find(one.id);
+    return member != nullptr && member->address != one.address;
+  });
+}
+
 }  // namespace
 
 ensemble_operator::ensemble_operator(world& w, ensemble& e, faults& f, std::function<void()> before_recovery)
@@ -204,13 +211,16 @@ void ensemble_operator::tidy_up() {
 }
 
 /// Completes a move. A member that has not heard of its own new address may be out of everybody's reach, and gets a new file.
+/// So does an empty member of a recovered ensemble, which joins only at the addresses in its file.
 /// False: it is not at its address yet.
 bool ensemble_operator::place(const zab::member& member, const zab::membership& members) {
   if (member.address.port == 0) return true;  // A standalone node has no address.
   auto& n = nodes_.at(member.id);
   const auto* in_own_view = n.up ? n.zab->members().find(member.id) : nullptr;
   const bool knows_address = in_own_view != nullptr && in_own_view->address == member.address;
-  if (n.host == member.address.host && (knows_address || n.file.members.empty())) return true;
+  const bool awaits_join = nodes_.lineage() != 0 && !has_data(member.id);
+  const bool is_reachable = knows_address && !(awaits_join && lists_former_address(n.file.members, members));
+  if (n.host == member.address.host && (is_reachable || n.file.members.empty())) return true;
   if (n.host == member.address.host && (!n.up || world_.now_ms() < correct_files_ms_)) return false;
   if (nodes_.is_stray(member.id)) nodes_.wipe(member.id);
   auto listed = members.members;

@@ -127,6 +127,7 @@ TEST_CASE("only a minority is told to give up its data for another ensemble") {
     refuse(2, zab::peer_has_not_served);
     refuse(3, zab::peer_has_not_served);
     s.lose_leader();
+    CHECK(s.first().summary.find("`members` in its file has the current addresses") != std::string::npos);
   }
   SUBCASE("a recovered node serves by itself") {
     refuse(2);
