@@ -347,10 +347,12 @@ void client::on_event(std::string_view body, zxid_t zxid) {
 }
 
 void client::work() {
+  // At full memory a write waits for as long as no other request follows it.
+  const bool may_read_back = calls_.empty() || (world_.set.small_memory != 0 && !closing_);
   if (working_) {
     auto depth = static_cast<std::size_t>(reader_ ? reader_depth : world_.set.depth);
     if (may_ask() && !closing_ && calls_.size() < depth) send_next();
-  } else if (finishing_ && may_ask() && !read_only_ && calls_.empty() && !read_back_sent_) {
+  } else if (finishing_ && may_ask() && !read_only_ && may_read_back && !read_back_sent_) {
     read_back();
   }
   world_.after(chance_.between(1, 2 * (reader_ ? reader_think_us : world_.set.think_us)), [this] { work(); });
