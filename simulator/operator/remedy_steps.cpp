@@ -205,6 +205,7 @@ bool remedy_steps::add_voter() {
   for (const auto& one : members)
     spare.file.memory_bytes = std::max(spare.file.memory_bytes, nodes_.config_of(one.id).memory_bytes);
   spare.in_service = true;
+  spare.forsaken = false;
   nodes_.start(spare.id);
   return true;
 }
