@@ -144,8 +144,7 @@ void status_actor::on_reload(const msg::listed_members& file) {
 
 void status_actor::compare_file(status::local_state& local) {
   const bool is_recorded = local.members.identity.id != 0 || local.members.version != 0;
-  local.own.members_file_differs =
-      is_recorded && local.members.former.empty() && status::differs_from(listed_, local.members);
+  local.own.members_file_differs = is_recorded && status::differs_from(listed_, local.members);
   if (local.own.has_leader()) edits_.on_membership(local.members);
   local.own.listed_members = edits_.file().listed.members;
   // The file of a clone has a say on the addresses, even if it has none on the votes.

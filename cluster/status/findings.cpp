@@ -96,6 +96,7 @@ bool quorum_serves(const ensemble_view& view) {
   std::vector<node_id> serving;
   for (const auto& node : view.nodes) {
     if (node.report && node.report->mirror == mirror_problem::not_in_sync) continue;
+    if (node.report && node.report->mirror == mirror_problem::returned) return false;
     if (!view.is_down(node.id) && view.role_of(node.id) != node_role::looking) serving.push_back(node.id);
   }
   return (view.is_serving() || view.is_mirroring()) && view.members.quorum(serving);

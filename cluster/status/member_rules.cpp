@@ -205,7 +205,8 @@ finding outdated_members(const ensemble_view& view, node_id id) {
     if (report == nullptr || !report->has_leader() || follows_file(view, one.id)) continue;
     if (!zab::names_host(report->listed_at) || report->listed_at.host == one.address.host) continue;
     found.remedies.push_back(
-        {"If " + node_text(one.id) + " has moved to the address in its file, record that.",
+        {"If " + node_text(one.id) + " has moved from " + one.address.text() +
+             " to the address in its file, record that. Skip this if that file is only outdated.",
          node_commands(view, command_node(view))
              .for_ensemble("member address " + std::to_string(one.id) + " " + shell_word(report->listed_at.text())),
          {action::record_address, {one.id}}});

@@ -73,6 +73,8 @@ void add_learners(node_report& report, const std::vector<zab::learner_position>&
 }
 
 bool differs_from(const zab::membership& listed, const zab::membership& actual) {
+  // A file that copied a membership in transition would be wrong afterwards. After a recovery, observers still get their votes back.
+  if (!actual.former.empty() || actual.voters() < actual.identity.wanted_voters) return false;
   const auto is_listed = [&](const zab::member& one) {
     const auto* found = listed.find(one.id);
     if (found == nullptr) return false;

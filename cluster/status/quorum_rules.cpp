@@ -368,7 +368,8 @@ finding node_down(const ensemble_view& view, node_id id) {
     return found;
   }
   found.remedies.push_back(
-      {"If its machine is gone for good, start a replacement with an empty data directory, or remove the node.",
+      {"If its machine is gone for good, start a replacement with an empty data directory; for another address, see "
+       "docs/ensembles.md#replace-a-node. Or remove the node.",
        node_commands(view, command_node(view)).for_ensemble("member remove " + std::to_string(id))});
   return found;
 }

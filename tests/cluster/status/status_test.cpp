@@ -234,6 +234,7 @@ TEST_CASE("each problem of a live migration is a finding") {
   CHECK(s.ids() == names{"migration-hold"});
   s.report(2).mirror = mirror_problem::returned;
   CHECK(s.ids() == names{"returned-to-zookeeper"});
+  CHECK_FALSE(quorum_serves(s.view));
   s.report(2).mirror = mirror_problem::zookeeper_is_back;
   CHECK(s.ids() == names{"zookeeper-is-back"});
   for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
@@ -361,6 +362,15 @@ TEST_CASE("a file with the former host of a moved node differs from the membersh
   actual.version = make_zxid(1, 5);
   CHECK(differs_from(listed, actual));
   listed.members[2].address.host = "0.0.0.0";
+  CHECK_FALSE(differs_from(listed, actual));
+}
+
+TEST_CASE("a file is not outdated while the nodes that a recovery has lost can still get their votes back") {
+  const auto listed = scene().view.members;
+  auto actual = listed;
+  actual.members[2].observer = true;
+  CHECK(differs_from(listed, actual));
+  actual.identity.wanted_voters = 3;
   CHECK_FALSE(differs_from(listed, actual));
 }
 
