@@ -92,7 +92,8 @@ std::vector<std::string> resolve_subcommands(const CLI::App& program, std::vecto
       *word = "--help";
       std::rotate(word, word + 1, words.end());
     }
-    if (word->starts_with('-')) break;
+    if (word->starts_with('-') && command->get_option_no_throw(*word) != nullptr) break;
+    if (word->starts_with('-')) throw tools::usage_error("a subcommand is required before any option: " + advice);
     const auto chosen = command->get_subcommands([&](const CLI::App* one) { return one->check_name(*word); });
     if (chosen.empty())
       throw tools::usage_error("unknown subcommand '" + *word + "': " + advice +

@@ -45,7 +45,7 @@ std::string syntax_error(const caf::error& e, const std::string& name, const std
   std::replace(what.begin(), what.end(), '_', ' ');
   return name + ":" + std::to_string(line) + ": syntax error at column " + std::to_string(column) + " (" + what + ")" +
          (lacks_quotes(wrong)
-              ? "; every value except numbers, durations such as 500ms, true and false needs double quotes"
+              ? "; every value except numbers, durations such as 500ms or 5min, true and false needs double quotes"
               : "");
 }
 

@@ -47,7 +47,7 @@ class RunbookCase(MigrationCase):
 
 class Runbook(RunbookCase):
     def configure_nodes(self):
-        self.write("a secret of the nodes that is long enough\n", "secret").chmod(0o600)
+        self.write("a secret of the nodes that is long enough\n", "peer-secret").chmod(0o600)
         text = self.localized(re.search(r"```ini\n(.*?)```", section("2"), re.S)[1])
         for node in self.troupe.nodes:
             pathlib.Path(self.troupe.path(node, "node.conf")).write_text(text)

@@ -40,6 +40,7 @@ class CommandLine(harness.CommandTest):
 
     def test_a_missing_subcommand_gets_the_choices_that_the_help_lists(self):
         self.assert_refused(harness.run("member"), "subcommand is required", "list, add, remove")
+        self.assert_refused(harness.run("member", f"--dir={self.dir}"), "before any option", "list, add, remove")
         self.assert_refused(harness.run("backup"), "prune, init (`troupe backup --help`)")
 
     def test_an_unknown_subcommand_is_named(self):
@@ -63,7 +64,8 @@ class CommandLine(harness.CommandTest):
         self.addCleanup(ensemble.close)
         server = f"--server={ensemble.connect}"
         self.assertEqual(harness.run("cli", "create", "/a", server, "--", "--json")[0], 0)
-        for words in (["get", "/a", server], ["get", "-server", ensemble.connect, "/a"], ["get /a", f"--dir={ensemble.directory}"]):
+        for words in (["get", "/a", server], ["get", "-server", ensemble.connect, "/a", "-timeout", "20000"],
+                      ["get /a", f"--dir={ensemble.directory}"]):
             self.assertEqual(harness.run("cli", *words), (0, "--json\n", ""))
         self.assertEqual(harness.run("cli", "find", "/", "-data", "--json", server), (0, "/a\n", ""))
         self.assertEqual(harness.run("cli", "get", "/a", "--json", server), harness.run("cli", "--json", server, "get", "/a"))

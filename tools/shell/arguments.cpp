@@ -17,7 +17,8 @@ bool is_number(const std::string& text) {
 command_error unrecognized_option(const std::string& word) {
   std::string advice = "Put -- before data that begins with -";
   if (word.starts_with("--") || word == "-server")
-    advice = "Options of troupe cli, such as --server, cannot be part of a quoted line or a script. " + advice;
+    advice =
+        "`help COMMAND` lists the options. Those of troupe cli cannot be part of a quoted line or a script. " + advice;
   return command_error("Unrecognized option: " + word, advice);
 }
 

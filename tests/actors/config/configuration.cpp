@@ -210,8 +210,9 @@ TEST_CASE("a syntax error is told with its line") {
   CHECK(contains(complaint("tick = = 1"), "node.conf:3: syntax error at column"));
   for (const auto* line : {"min-free-space = 50GiB", "pid-file = /run/x", "console = yes\ntick = 1s"}) {
     CHECK(contains(complaint(line), "node.conf:3: syntax error at column"));
-    CHECK(contains(complaint(line),
-                   "; every value except numbers, durations such as 500ms, true and false needs double quotes"));
+    CHECK(
+        contains(complaint(line),
+                 "; every value except numbers, durations such as 500ms or 5min, true and false needs double quotes"));
   }
 }
 

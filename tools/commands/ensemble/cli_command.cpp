@@ -52,7 +52,7 @@ class command_line_options {
     while (at_ < given_.size() && given_[at_] != "--") {
       const auto& word = given_[at_++];
       const auto option = option_text(word);
-      const bool is_long = word == "-server" || (word.starts_with("--") && option.size() > 1 && option[1] != '=');
+      const bool is_long = option.size() > 1 && option[1] != '=' && !word.starts_with("-D");
       if (is_long && read(word)) continue;
       command.push_back(word);
       const bool has_value = known != nullptr && cli::takes_value(known->options, option).value_or(false);
