@@ -67,9 +67,9 @@ class CommandLine(harness.CommandTest):
         for words in (["get", "/a", server], ["get", "-server", ensemble.connect, "/a", "-timeout", "20000"],
                       ["get /a", f"--dir={ensemble.directory}"]):
             self.assertEqual(harness.run("cli", *words), (0, "--json\n", ""))
-        self.assertEqual(harness.run("cli", "find", "/", "-data", "--json", server), (0, "/a\n", ""))
+        self.assertEqual(harness.run("cli", "find", "/", "-data", "-json", server), (0, "/a\n", ""))
         self.assertEqual(harness.run("cli", "get", "/a", "--json", server), harness.run("cli", "--json", server, "get", "/a"))
-        self.assertIn("cannot be part of a quoted line", harness.run("cli", server, "get /a --json")[2])
+        self.assertIn("cannot be part of a quoted line", harness.run("cli", server, "get /a " + server)[2])
 
     def test_the_help_of_restore_begins_with_the_usual_options(self):
         out = harness.run("restore", "--help")[1]

@@ -63,8 +63,10 @@ void shell::run_again(const std::string& line) {
 }
 
 void shell::run(const words& given) {
-  words command = given;
+  const auto end_of_options = std::find(given.begin(), given.end(), "--");
+  words command(given.begin(), end_of_options);
   json_ = std::erase(command, "--json") > 0 || options_.json;
+  command.insert(command.end(), end_of_options, given.end());
   lines_on_screen_ = 0;
   all_wanted_ = false;
   if (command.empty()) return;
