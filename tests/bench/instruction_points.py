@@ -60,12 +60,8 @@ LOADS = {
 }
 
 
-class Counted(servers.Troupe):
+class Counted(servers.OtherTroupe):
     """`troupe up` starts the nodes without callgrind, so they are restarted."""
-
-    def __init__(self, executable, size):
-        self.executable = executable
-        super().__init__(size, SETTINGS)
 
     def spawn(self, node, log):
         return subprocess.Popen(["valgrind", "--quiet", "--tool=callgrind", "--collect-systime=yes",
@@ -112,7 +108,7 @@ def count_load(ensemble, client, request, size, batches):
 
 def count(executable, how):
     """{load: run}"""
-    with contextlib.closing(Counted(executable, how.nodes)) as ensemble:
+    with contextlib.closing(Counted(executable, how.nodes, SETTINGS)) as ensemble:
         ensemble.kill_all()
         ensemble.start_all()
         leader = ensemble.wait_for_all()

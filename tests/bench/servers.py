@@ -75,9 +75,9 @@ class Troupe(Servers, harness.Ensemble):
 class OtherTroupe(Troupe):
     """An ensemble of another executable."""
 
-    def __init__(self, executable, size):
+    def __init__(self, executable, size, settings=None):
         self.name = self.executable = executable
-        super().__init__(size)
+        super().__init__(size, settings)
 
     def spawn(self, node, log):
         return super().spawn(node, log, self.executable)
