@@ -130,7 +130,8 @@ def committed_rows(group):
 
 def write(group, rows):
     page = tables.page_of(group)
-    page.write_text(tables.written(page.read_text(), group, rows, list(points.GROUPS[group]), servers.this_cpu()))
+    setup = servers.this_setup(with_zookeeper="ZooKeeper" in tables.SIDES[group])
+    page.write_text(tables.written(page.read_text(), group, rows, list(points.GROUPS[group]), setup))
     tables.PAGE.with_suffix(".svg").write_text(chart.svg(tables.PAGE.read_text()))
 
 

@@ -59,7 +59,7 @@ def main():
     table = tables.table(["% of both cores", *COLUMNS, "Troupe's busiest function"], rows)
     print(table)
     if "--write" in sys.argv:
-        caption = tables.caption(dict.fromkeys(LOADS, servers.this_cpu()))
+        caption = tables.caption(dict.fromkeys(LOADS, servers.this_setup(with_zookeeper=False)))
         page = tables.page_of("profiles")
         page.write_text(tables.replaced(page.read_text(), "profiles", table + caption))
 

@@ -227,6 +227,12 @@ def this_cpu():
     return "%d %s of %s" % (cores, "core" if cores == 1 else "cores", " ".join(model.split()))
 
 
+def this_setup(with_zookeeper: bool) -> str:
+    """The CPU and the releases, for the caption of a table."""
+    release = subprocess.check_output([harness.EXECUTABLE, "--version"], text=True).split()[1]
+    return f"{this_cpu()} with Troupe {release}" + (f" and ZooKeeper {ZOOKEEPER_VERSION}" if with_zookeeper else "")
+
+
 def seconds_to_first_read(servers, path):
     """From the start of all nodes. The short session timeout is for a server that accepts a connection and never answers."""
     began = time.monotonic()

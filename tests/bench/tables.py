@@ -164,30 +164,37 @@ def read(text, group):
     return {row[0]: row for row in rows[2:]}
 
 
-def cpus(text, group):
-    """name of a row -> the CPU that measured it"""
+def setups(text: str, group: str) -> dict[str, str]:
+    """name of a row -> its CPU and releases, as `servers.this_setup` names them"""
     found = dict.fromkeys(read(text, group), "an unknown CPU")
-    for cpu, names in re.findall(r"^Measured on (.*?)(?:: (`.*`))?\.$", _place(text, group).group(2), re.M):
-        found.update(dict.fromkeys(re.findall("`(.*?)`", names) or found, cpu))
+    for setup, names in re.findall(r"^Measured on (.*?)(?:: (`.*`))?\.$", _place(text, group).group(2), re.M):
+        found.update(dict.fromkeys(re.findall("`(.*?)`", names) or found, setup))
     return found
 
 
-def caption(cpu_of_row):
-    """What `cpus` reads. It names rows only if they come from different CPUs."""
+def cpus(text, group):
+    """name of a row -> the CPU that measured it"""
+    return {name: setup.split(" with Troupe ")[0] for name, setup in setups(text, group).items()}
+
+
+def caption(setup_of_row):
+    """What `setups` reads. The first line is for most rows, and each further line names its rows."""
     names = {}
-    for name, cpu in cpu_of_row.items():
-        names.setdefault(cpu, []).append("`%s`" % name)
-    return "\n" + "".join("Measured on %s%s.\n" % (cpu, ": " + ", ".join(rows) if len(names) > 1 else "") for cpu, rows in names.items())
+    for name, setup in setup_of_row.items():
+        names.setdefault(setup, []).append("`%s`" % name)
+    ordered = sorted(names, key=lambda setup: -len(names[setup]))
+    lines = [*ordered[:1], *(setup + ": " + ", ".join(names[setup]) for setup in ordered[1:])]
+    return "\n" + "".join("Measured on %s.\n" % one for one in lines)
 
 
-def written(text, group, rows, order, cpu):
-    """The text with these rows, measured on `cpu`, in their table. Other rows stay; `order` has the names of points."""
+def written(text, group, rows, order, setup):
+    """The text with these rows, measured on `setup`, in their table. Other rows stay; `order` has the names of points."""
     try:
         kept = read(text, group)
     except Unreadable:
         kept = {}
-    cpu_of_row = cpus(text, group) if kept else {}
-    cpu_of_row.update((row.name, cpu) for row in rows)
+    setup_of_row = setups(text, group) if kept else {}
+    setup_of_row.update((row.name, setup) for row in rows)
     cells = {without_size(name): row for name, row in kept.items()}
     cells.update((without_size(row.name), row.cells()[:len(header(group))]) for row in rows)
 
@@ -196,4 +203,4 @@ def written(text, group, rows, order, cpu):
         return order.index(point) if point in order else len(order)
 
     ordered = [cells[name] for name in sorted(cells, key=position)]
-    return replaced(text, group, table(header(group), ordered) + caption({row[0]: cpu_of_row[row[0]] for row in ordered}))
+    return replaced(text, group, table(header(group), ordered) + caption({row[0]: setup_of_row[row[0]] for row in ordered}))

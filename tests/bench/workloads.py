@@ -69,9 +69,9 @@ def cells(name, runs, beside_zookeeper=True):
     return [name + " (disturbed)" * disturbed, *figures, ", ".join(missed_aims(*runs)) if beside_zookeeper else ""]
 
 
-def written(text, row, cpu):
-    """Other rows stay, if the same kind of CPU has measured them."""
-    caption = tables.caption({row[0]: cpu})
+def written(text, row, setup):
+    """Other rows stay, if they are of the same releases and kind of CPU."""
+    caption = tables.caption({row[0]: setup})
     old = tables.contents(text, "workloads")
     rows = [line.split(" | ") for line in re.findall(r"(?m)^\| (.*) \|$", old) if old.endswith(caption)]
     by_name = {one[0].split()[0]: one for one in [*rows, row]}
@@ -116,7 +116,7 @@ def main(words):
             row = cells(name, runs, beside_zookeeper=not (how.only or how.against))
             show([*row[:-1], " / ".join(tables.text_of(run and run["generator"]) for run in runs), row[-1]])
             if how.write:
-                tables.PAGE.write_text(written(tables.PAGE.read_text(), row, servers.this_cpu()))
+                tables.PAGE.write_text(written(tables.PAGE.read_text(), row, servers.this_setup(with_zookeeper=True)))
             if None in runs:
                 failed.append(name)
     if failed:

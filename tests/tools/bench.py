@@ -53,6 +53,13 @@ class Tables(unittest.TestCase):
         self.assertEqual(tables.cpus(text, "zookeeper"), {"get-32x1": "B", fill.name: CPU})
         self.assertIn("|\n\nMeasured on B.\n<!-- end -->", tables.written(text, "zookeeper", [fill], ORDER, "B"))
 
+    def test_a_row_that_stays_keeps_its_release_and_is_still_compared(self):
+        old, new = CPU + " with Troupe 0.5.0", CPU + " with Troupe 0.6.0"
+        text = tables.written(README, "zookeeper", [row((1, 1, 1)), row((1, 1, 1), name="fill")], ORDER, old)
+        text = tables.written(text, "zookeeper", [row((2, 2, 2))], ORDER, new)
+        self.assertEqual(tables.setups(text, "zookeeper"), {"get-32x1": new, "fill": old})
+        self.assertEqual(tables.cpus(text, "zookeeper"), {"get-32x1": CPU, "fill": CPU})
+
     def test_shares_may_be_zero(self):
         def share(percent):
             return tables.ShareRow("idle", "%", [[{"value": value, "reads": 1000}] for value in (percent, 0)])
@@ -62,9 +69,10 @@ class Tables(unittest.TestCase):
         self.assertEqual(share(1).fell(committed), "")
         self.assertIn("WORSE by 5.0", share(5).fell(committed))
 
-    def test_the_pages_have_every_table_with_its_cpu_and_the_matching_chart(self):
+    def test_the_pages_have_every_table_with_its_cpu_and_release_and_the_matching_chart(self):
         for group in tables.SIDES:
-            self.assertNotIn("an unknown CPU", tables.cpus(tables.page_of(group).read_text(), group).values())
+            for setup in tables.setups(tables.page_of(group).read_text(), group).values():
+                self.assertRegex(setup, r"cores of .* with Troupe \d")
         self.assertEqual(tables.PAGE.with_suffix(".svg").read_text(), chart.svg(tables.PAGE.read_text()))
 
     def test_a_fall_is_more_than_noise(self):
