@@ -103,6 +103,7 @@ class Application:
 
     version = ""
     left_out = ()  # events that do not apply
+    resumes_sessions = True  # after a lost connection
     classpath = ""
     driver = None
     former_servers = None  # ZooKeeper's, after a live migration

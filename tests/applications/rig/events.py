@@ -192,8 +192,9 @@ def way_back(application, work):
     troupe.migrate("back")
     application.servers = zookeeper
     work.check()
-    assert _active(application) == active, "another process has become active"
-    assert sessions & set(_ephemeral_owners(zookeeper.connect).values()), "no session has survived"
+    if application.resumes_sessions:
+        assert _active(application) == active, "another process has become active"
+        assert sessions & set(_ephemeral_owners(zookeeper.connect).values()), "no session has survived"
     live_migration(application, work)
 
 
@@ -224,5 +225,6 @@ COMMON = {"own-failover": own_failover, "killed-leader": killed_leader, "frozen-
 FURTHER = {"zookeeper": {"full-disks": full_disks, "live-migration": live_migration, "way-back": way_back},
            "troupe": {"full-disks": full_disks, "full-memory": full_memory}}
 LIMITS = ("full-disks", "full-memory")
+MIGRATIONS = ("live-migration", "way-back")
 # No application may survive both. They show that a scenario can fail.
 SABOTAGE = {"emptied-tree": emptied_tree, "stopped-servers": stopped_servers}

@@ -21,6 +21,7 @@ def query(port, text):
 
 class Scenario(Application):
     version = "18.16.1"
+    resumes_sessions = False  # Its client opens a new session with each connection, on ZooKeeper too.
 
     def install(self):
         self.executable = packages.debian(f"clickhouse-server={self.version}*") / "usr/sbin/clickhouse-server"

@@ -15,7 +15,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="k
 
 
 class Scenario(kafka.Scenario):
-    left_out = (*events.LIMITS, "live-migration")
+    left_out = (*events.LIMITS, *events.MIGRATIONS)
     with_acls = True
 
     def configure_servers(self, servers):
