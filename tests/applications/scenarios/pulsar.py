@@ -47,6 +47,10 @@ class Scenario(Application):
         logs = (pathlib.Path(self.servers.path(node, "log")).read_bytes() for node in self.servers.nodes)
         assert any(b"the reply to its multiRead exceeds" in log for log in logs), "no node has refused the batch"
 
+    def is_redundant(self) -> bool:
+        """A broker that is still starting exits on CONNECTIONLOSS."""
+        return all(http(f"http://127.0.0.1:{port + HTTP}/admin/v2/brokers/ready") == "ok" for port in PORTS)
+
     def active(self):
         def owner(port):
             found = json.loads(http(f"http://127.0.0.1:{port + HTTP}/lookup/v2/topic/persistent/public/default/work"))
