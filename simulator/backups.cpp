@@ -129,6 +129,12 @@ backups::~backups() { nodes_.on_stopped = nullptr; }
 
 void backups::start() { tick(); }
 
+void backups::stop() {
+  over_ = true;
+  for (const auto id : nodes_.ids())
+    if (const auto* running = agent_of(id)) running->host.stats->backups.wanted = false;
+}
+
 backups::agent* backups::agent_of(node_id id) const {
   const auto found = agents_.find(id);
   if (found == agents_.end()) return nullptr;

@@ -31,7 +31,8 @@ class backups {
   /// Every node reports healthy backups up to the last committed transaction, and a restore test has passed since the faults.
   bool settled(std::string* why) const;
   void judge();
-  void stop() { over_ = true; }
+  /// The nodes then report no backups, because their last status would stay for good.
+  void stop();
   /// For faults that last. Only the repository stays free of new ones.
   void expect_failures() {
     calm_ = false;

@@ -123,6 +123,7 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
       return std::exchange(promoted->observer, false) && nodes_.reconfigure(members);
     }
     case action::repair_repository: {
+      if (repository_ == nullptr) return false;
       const bool had_outage = repository_->has_outage();
       repository_->end_faults();
       return had_outage;
