@@ -100,19 +100,6 @@ void print_matrix(sim::stage& stage, bugs::search s, const planted_bug_info& b, 
   std::fflush(stdout);
 }
 
-std::set<std::uint64_t> bad_seeds(sim::stage& stage, std::uint64_t limit) {
-  std::set<std::uint64_t> bad;
-  for (std::uint64_t from = 1; from <= limit;) {
-    bugs::search s;
-    s.from = from, s.limit = limit + 1 - from;
-    auto f = bugs::look_for(stage, s);
-    if (!f.found()) break;
-    bad.insert(f.seed);
-    from = f.seed + 1;
-  }
-  return bad;
-}
-
 int run_clean(sim::stage& stage, const arguments& a) {
   bugs::search s;
   s.trace = a.trace;
@@ -135,14 +122,11 @@ int look(const arguments& a) {
   if (a.clean) return run_clean(stage, a);
   bugs::search s;
   s.from = a.from, s.trace = a.trace;
-  if (a.skip_bad) {
-    s.skip = bad_seeds(stage, a.limit);
-    std::printf("%zu of %llu seeds fail without any bug\n\n", s.skip.size(), static_cast<unsigned long long>(a.limit));
-  }
+  bugs::control_runs controls(stage);
+  if (a.check || a.skip_bad) s.skips = [&](std::uint64_t seed) { return !controls.can_find(s.bug, seed); };
   std::printf(a.matrix ? "| bug | first, and the next ones when those before are switched off ||| \n|--|--|--|--|\n"
                        : "| bug | found by | in seed | seconds | |\n|--|--|--|--|--|\n");
   int missed = 0;
-  std::uint64_t most = 0;
   for (auto& b : a.bugs) {
     s.bug = b.bug, s.from = a.from;
     s.limit = a.check ? b.seeds : a.limit;
@@ -154,18 +138,11 @@ int look(const arguments& a) {
     auto f = bugs::look_for(stage, s);
     print(b, f);
     if (!f.found()) ++missed;
-    most = std::max(most, f.seeds);
   }
   if (!a.check) return missed ? 1 : 0;
-  bugs::search clean;
-  clean.limit = most;
-  auto f = bugs::look_for(stage, clean);
-  if (f.found())
-    std::printf("without any bug, seed %llu fails: %s\n", static_cast<unsigned long long>(f.seed), f.what.c_str());
-  else
-    std::printf("%d bugs were missed; without any bug, seeds 1..%llu pass\n", missed,
-                static_cast<unsigned long long>(most));
-  return missed || f.found() ? 1 : 0;
+  std::printf("%d bugs were missed; %zu of %zu seeds fail without any bug\n", missed, controls.failures(),
+              controls.count());
+  return missed || controls.failures() ? 1 : 0;
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 /// The switch of the planted bugs. Only the copy of the sources that tests/bugs/plant.py makes has use of it: there each
 /// plant asks whether its bug is the active one.
 
+#include <array>
+#include <atomic>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -45,6 +47,13 @@ inline planted_bug planted_by_environment() {
 }
 
 inline planted_bug active_planted_bug = planted_by_environment();
-inline bool planted(planted_bug b) { return b == active_planted_bug; }
+
+/// Whether a plant has asked for the bug, by the bug's number.
+inline std::array<std::atomic<bool>, std::size(planted_bugs) + 1> reached_plants;
+
+inline bool planted(planted_bug b) {
+  reached_plants[static_cast<std::size_t>(b)].store(true, std::memory_order_relaxed);
+  return b == active_planted_bug;
+}
 
 }  // namespace troupe
