@@ -46,7 +46,7 @@ void require_older_than_id(const contents& all, const manifest& base, const rest
 /// For a restore that has used up the archive of its base backup and the nodes' logs before the moment.
 void require_end_of_history(const contents& all, const manifest& base, const moment& when, zxid_t reached) {
   const auto covered = coverage_of(all, when.known_archived);
-  if (const auto* next = covered.gap_after(all.end_of(base))) throw archive_gap(next->text());
+  if (const auto* next = covered.gap_after(all.end_of(base))) throw archive_gap(next->refusal());
   if (const auto better = choose(all, when); better && all.end_of(*better) > reached)
     throw archive_gap("the log of the backup " + base.name + " ends before that moment; use the backup " +
                       better->name);

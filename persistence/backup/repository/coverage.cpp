@@ -59,6 +59,8 @@ std::string gap::text() const {
          " are missing" + (resumes == 0 ? ", and no base backup follows" : "; it resumes at " + to_hex(resumes));
 }
 
+std::string gap::refusal() const { return text() + (new_timeline ? "; no backup reaches a moment in between" : ""); }
+
 const gap* coverage::gap_after(zxid_t zxid) const {
   const auto found = std::find_if(gaps.begin(), gaps.end(), [&](const gap& one) { return one.after == zxid; });
   return found == gaps.end() ? nullptr : &*found;

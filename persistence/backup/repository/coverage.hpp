@@ -29,6 +29,8 @@ struct gap {
   /// next base backup, as with backups that are only taken by hand.
   bool cuts_off_log() const { return until != resumes; }
   std::string text() const;
+  /// The error message for a request that needs a moment in the gap.
+  std::string refusal() const;
 };
 
 struct coverage {
