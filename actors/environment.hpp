@@ -24,6 +24,8 @@ class environment {
   std::int64_t monotonic_ms() const { return monotonic_us() / 1000; }
   virtual std::int64_t wall_ms() const = 0;      ///< since 1970: ctime and mtime
   virtual std::uint64_t free_bytes() const = 0;  ///< on the disk of the data directory
+  /// The capacity of the volume that holds the transaction log.
+  virtual std::uint64_t log_volume_bytes() const { return UINT64_MAX; }
   virtual std::uint64_t random_number() const {
     std::random_device source;
     return std::uniform_int_distribution<std::uint64_t>{}(source);

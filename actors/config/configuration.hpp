@@ -140,6 +140,7 @@ struct node_config {
   std::size_t snapshot_distance_bytes{};
   std::uint64_t log_retain{};
   std::size_t log_retain_bytes{};
+  bool sets_log_retain_bytes{};  ///< not a key: the value is not the default, but was configured
   std::size_t map_size_bytes{};
   std::size_t min_free_bytes{};
   std::int64_t slow_disk_ms{};

@@ -122,6 +122,7 @@ class reader {
       if (row.derive && !set_.contains(row.name)) row.derive(c);
     // ClickHouse puts any number of paths into one multiRead. A mirror is bound by ZooKeeper's limit.
     if (c.clickhouse_keeper && !c.mirrors() && !set_.contains("max-request-size")) c.max_request_bytes = 16 << 20;
+    c.sets_log_retain_bytes = set_.contains("log-retain-bytes");
     keys::make_paths_absolute(keys::node_keys(), c, directory);
     c.link_tls.of_clients = tls::demand::need;  // peers always present certificates
     c.mirror_tls.of_clients = tls::demand::need;

@@ -265,13 +265,14 @@ table<node_config> make_node_keys() {
       {"log-retain", &c::log_retain, integer{0, trillion}, 100'000,
        "Number of transactions before the checkpoint that are retained for lagging nodes."},
       {"log-retain-bytes", &c::log_retain_bytes, byte_size{0, pib}, gib,
-       "Maximum size of the transaction log retained for lagging nodes and for [archiving](backup.md)."},
+       "Maximum size of the transaction log retained for lagging nodes and for [archiving](backup.md). Unless this key "
+       "is set, lagging nodes get at most an eighth of the volume."},
       {"map-size", &c::map_size_bytes, byte_size{16 * mib, 16 * tib}, 64 * gib,
        "Initial address space (not disk space) of each of the node's two databases. It doubles when a database outgrows "
        "it."},
       {"min-free-space", &c::min_free_bytes, byte_size{0, pib}, 256 * mib,
-       "Free space below which the node's disk counts as [nearly full](resources.md#full-disks). Trimmed parts of the "
-       "transaction log count as free. Below twice this value, `log-retain` is treated as 0."},
+       "Free space below which the node's disk counts as [nearly full](resources.md#full-disks). Free pages in the "
+       "data files count as free. Below twice this value, `log-retain` is treated as 0."},
       {"slow-disk", &c::slow_disk_ms, duration{0, day_ms}, 500,
        "Duration above which a write of the transaction log is slow. A leader whose [disk stays slow]"
        "(resources.md#slow-disks) transfers leadership. \"0s\" disables that."},

@@ -34,7 +34,8 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   const auto page_bytes = storage.state->page_bytes();
   const event_log events(stats.events);
   node_inboxes all;
-  const auto of_writer = log_writer_settings_of(config, storage.instance);
+  auto of_writer = log_writer_settings_of(config, storage.instance);
+  if (!config.sets_log_retain_bytes) of_writer.retention.share_bytes = env.log_volume_bytes() / 8;
   if (how.log_thread != nullptr)
     all.log_writer = log_writer_inbox(
         how.log_thread->spawn<log_writer>(of_writer, env, stats, events, std::move(storage.log), applied));

@@ -7,11 +7,14 @@ namespace troupe::persistence {
 log_marks::log_marks(log_retention r, const log_store& log)
     : retained_records_(static_cast<std::int64_t>(r.records)),
       retained_bytes_(static_cast<std::int64_t>(r.bytes)),
+      share_bytes_(static_cast<std::int64_t>(std::min(r.bytes, r.share_bytes))),
       step_records_(static_cast<std::int64_t>(r.step)),
-      step_bytes_(std::max<std::int64_t>(retained_bytes_ / 64, 1)) {
+      step_bytes_(std::max<std::int64_t>(share_bytes_ / 64, 1)) {
   auto end = log.last_but(0, 0);
   auto behind = log.last_but(r.records, r.bytes);
   if (behind && behind != end) marks_.push_back({-retained_records_, -retained_bytes_, behind});
+  const auto beyond_share = r.share_bytes < r.bytes ? log.last_but(r.records, r.share_bytes) : 0;
+  if (beyond_share > behind && beyond_share != end) marks_.push_back({-retained_records_, -share_bytes_, beyond_share});
   if (end) marks_.push_back({0, 0, end});
 }
 
@@ -32,7 +35,7 @@ zxid_t log_marks::trim(zxid_t checkpoint, bool all, zxid_t backed_up) {
   zxid_t upto = 0;
   auto behind = [&](const mark& m) {
     if (all || m.bytes + retained_bytes_ <= bytes_) return true;
-    return m.records + retained_records_ <= records_ && m.zxid <= backed_up;
+    return (m.records + retained_records_ <= records_ || m.bytes + share_bytes_ <= bytes_) && m.zxid <= backed_up;
   };
   while (!marks_.empty() && behind(marks_.front()) && marks_.front().zxid <= checkpoint) {
     upto = marks_.front().zxid;

@@ -14,6 +14,8 @@ struct log_retention {
   std::uint64_t records = 100'000;
   std::uint64_t bytes = std::uint64_t{1} << 30;
   std::uint64_t step = 256;  ///< records: the log keeps at most so many more, or a 64th of the bytes
+  /// The log's share of its volume. It lowers `bytes`, except for records that the backups still lack.
+  std::uint64_t share_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
 class log_marks {
@@ -39,7 +41,7 @@ class log_marks {
     std::int64_t records, bytes;  ///< appended in this life until then; below 0: in a former one
     zxid_t zxid;
   };
-  std::int64_t retained_records_, retained_bytes_, step_records_, step_bytes_;
+  std::int64_t retained_records_, retained_bytes_, share_bytes_, step_records_, step_bytes_;
   std::deque<mark> marks_;
   std::int64_t records_ = 0, bytes_ = 0;
 };
