@@ -260,6 +260,7 @@ bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next)
 bool commit_actor::apply(zab::local_op& op) {
   if (auto* d = std::get_if<zab::deliver>(&op)) {
     if (is_tree_released_) return true;  // The new tree contains these transactions.
+    checkpoints_.note_tree_size(processor_.database().memory_bytes());
     if (next_item_ == 0) checkpoints_.applied(d->committed);
     next_item_ = processor_.on_committed(d->committed, effects_, next_item_);
     return next_item_ == d->committed.size();

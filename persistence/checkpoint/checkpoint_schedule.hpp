@@ -33,6 +33,8 @@ class checkpoint_schedule {
       has_large_record_ |= stored_bytes(r) / 4 >= limits_.growth;
     }
   }
+  /// Call this before transactions are applied, or the first deletes after a start or a snapshot would go unnoticed.
+  void note_tree_size(std::uint64_t tree_bytes) { most_tree_bytes_ = std::max(most_tree_bytes_, tree_bytes); }
   /// While the disk is low on space this is said again and again, each time for one checkpoint at once: until there is one,
   /// the log may not be trimmed. `free`: what the checkpoint may take.
   void on_space(bool low, std::uint64_t free) { wanted_ = low, free_ = free; }
@@ -55,7 +57,7 @@ class checkpoint_schedule {
   /// the memory and the disk can hold for a rewrite of the whole tree.
   bool begins(std::size_t entries, std::uint64_t tree_bytes, std::uint64_t room_bytes = 0) {
     least_tree_bytes_ = std::min(least_tree_bytes_.value_or(tree_bytes), tree_bytes);
-    most_tree_bytes_ = std::max(most_tree_bytes_, tree_bytes);
+    note_tree_size(tree_bytes);
     if (under_way_ || (transactions_ == 0 && !unfinished_)) return false;
     // Values take whole pages, at most twice their size. A checkpoint that does not fit would end the node. However often
     // the same values were set, it holds each once.

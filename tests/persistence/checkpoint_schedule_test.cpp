@@ -118,6 +118,13 @@ TEST_CASE("on a low disk no checkpoint begins that might not fit") {
   CHECK(s.begins(1, much));
 }
 
+TEST_CASE("a checkpoint is due if the first transactions after a start empty the tree") {
+  checkpoint_schedule schedule({.growth = 1'000});
+  schedule.note_tree_size(50'000);
+  schedule.applied(applied(1));
+  CHECK(schedule.begins(1, 100));
+}
+
 TEST_CASE("a checkpoint is due when the tree has grown, not when the same data are set again") {
   checkpoint_schedule schedule({.growth = 1'000});
   const auto begins_at = [&](std::uint64_t data_bytes) {
