@@ -361,6 +361,7 @@ struct checkpoint_accepted {};
 /// Checkpointer -> log writer: whether a checkpoint waits for disk space.
 struct checkpoint_space {
   bool is_lacking;
+  std::uint64_t reusable_bytes = 0;  ///< the free pages of the checkpoint's file
 };
 /// Backup -> log writer.
 struct backed_up {

@@ -90,7 +90,7 @@ void backup_actor::on_progress(const msg::progress& now) {
   stats_.set(coordinator_.current_status(env_.monotonic_ms()));
 }
 
-/// The log's file never shrinks, so during an outage it must leave room for the base backup that will close the gap.
+/// The log's file shrinks only on a nearly full disk, so during an outage it must leave room for the base backup that will close the gap.
 bool backup_actor::has_room_to_retain_log() const {
   const auto status = coordinator_.current_status(env_.monotonic_ms());
   const auto& bases = status.archive.catalog.bases;

@@ -46,6 +46,7 @@ caf::behavior checkpointer::make_behavior() {
       },
       [this](boxed<msg::tick>&) {
         to_.broadcast.send(msg::checkpointer_alive{});
+        compact_if_due();
         if (lacks_space_) write_waiting();
         const auto now = env_.monotonic_us();
         if (installing_ || settings_.scrub_bytes == 0 || now - scrubbed_us_ < 1'000'000) return;
@@ -101,7 +102,7 @@ bool checkpointer::make_room_for(const tree::state_delta& part) {
 
 void checkpointer::set_lacks_space(bool lacks_space) {
   if (std::exchange(lacks_space_, lacks_space) == lacks_space) return;
-  to_.log_writer.send(msg::checkpoint_space{lacks_space});
+  to_.log_writer.send(msg::checkpoint_space{lacks_space, usage_.reusable_bytes});
   if (!lacks_space) return spdlog::info("the checkpoint no longer waits for disk space");
   spdlog::error(fmt::format(
       "the checkpoint waits for disk space, and the transaction log grows meanwhile: its changes need a second file, "
@@ -109,10 +110,28 @@ void checkpointer::set_lacks_space(bool lacks_space) {
       state_->size_bytes() >> 20));
 }
 
+void checkpointer::measure_file() {
+  usage_.size_bytes = state_->size_bytes();
+  stats_.state_size = usage_.size_bytes;
+  const auto reusable_bytes = usage_.size_bytes < persistence::least_compaction_bytes ? 0 : state_->reusable_bytes();
+  if (std::exchange(usage_.reusable_bytes, reusable_bytes) != reusable_bytes)
+    to_.log_writer.send(msg::checkpoint_space{lacks_space_, reusable_bytes});
+}
+
+void checkpointer::compact_if_due() {
+  if (installing_) return;
+  measure_file();
+  // A learner that is copying the checkpoint would have to wait for its next chunk.
+  if (!compactions_.is_due(usage_, env_.monotonic_ms()) || !readers_.empty()) return;
+  if (!compactor_.run(*state_, env_)) return;
+  compactions_ = {};
+  measure_file();
+}
+
 void checkpointer::announce_checkpoint(zxid_t zxid) {
   stats_.checkpoint_zxid = zxid;
   stats_.checkpoint_wall_ms = env_.wall_ms();
-  stats_.state_size = state_->size_bytes();
+  measure_file();
   ++stats_.checkpoints;
   msg::checkpointed done{zxid};
   // A log that is trimmed past what a learner has just copied would make it copy again, for ever on a busy leader.

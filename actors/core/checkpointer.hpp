@@ -11,8 +11,10 @@
 #include <set>
 
 #include "actors/admin/core_stats.hpp"
+#include "actors/core/compactor.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
+#include "persistence/store/compaction_schedule.hpp"
 #include "persistence/store/state_store.hpp"
 
 namespace troupe::actors {
@@ -43,6 +45,8 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   bool make_room_for(const tree::state_delta&);
   void set_lacks_space(bool);
   void announce_checkpoint(zxid_t);
+  void measure_file();
+  void compact_if_due();
 
   const checkpointer_settings settings_;
   const environment& env_;
@@ -53,6 +57,9 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   bool installing_ = false;
   std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
   bool lacks_space_ = false;
+  persistence::file_usage usage_;
+  persistence::compaction_schedule compactions_;
+  compactor compactor_{"checkpoint"};
   std::optional<msg::checkpoint> waiting_;
   std::optional<tree::state_delta> next_part_;  ///< was taken from `waiting_`
 };

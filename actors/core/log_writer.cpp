@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/members/members_record.hpp"
+#include "persistence/store/compaction_schedule.hpp"
 
 namespace troupe::actors {
 
@@ -107,9 +108,13 @@ caf::behavior log_writer::make_behavior() {
         checkpoint_ = m->zxid, keep_after_ = m->keep_after;
         trim();
       },
-      [this](boxed<msg::checkpoint_space>& m) { checkpoint_lacks_space_ = m->is_lacking; },
+      [this](boxed<msg::checkpoint_space>& m) {
+        checkpoint_lacks_space_ = m->is_lacking;
+        checkpoint_reusable_bytes_ = m->reusable_bytes;
+      },
       [this](boxed<msg::backed_up>& m) { backed_up_ = m->last; },
       [this](boxed<msg::tick>&) {
+        compact_if_due();
         if (waiting_.empty() && log_->trim_pending() && !keep_flusher_busy(flush_when::pending)) log_->write({});
         if (!log_->trim_pending()) stats_.log_base = log_->state().base;
         check_space();
@@ -204,10 +209,11 @@ void log_writer::check_space() {
   auto free = env_.free_bytes();
   stats_.disk_free = free;
   stats_.disk_reserve = c.min_free_bytes;
-  // What was trimmed takes records again without the disk: the log's file does not shrink. The checkpoint does not get
-  // any of that, so that a quarter has to be free on the disk all the same.
+  // Free pages take new data without more of the disk, but only in their own file. So those of the checkpoint count for at most half
+  // of the reserve, and a quarter has to be free on the disk in any case.
   std::uint64_t reusable = free < 2 * c.min_free_bytes ? log_->reusable_bytes() : 0;
-  bool low = free + reusable < c.min_free_bytes || free < c.min_free_bytes / 4;
+  const auto in_checkpoint = std::min<std::uint64_t>(checkpoint_reusable_bytes_, c.min_free_bytes / 2);
+  bool low = free + reusable + in_checkpoint < c.min_free_bytes || free < c.min_free_bytes / 4;
   trim_all_ = low || free + reusable < 2 * c.min_free_bytes;
   const auto scarce = trim_all_ || checkpoint_lacks_space_ ? health::state::warning : health::state::ok;
   to_.resources.send(msg::disk_space{low ? health::state::critical : scarce, free});
@@ -226,6 +232,12 @@ void log_writer::check_space() {
   if (low || space_low_) to_.commit.send(msg::space{low, free});
   space_low_ = low;
   if (trim_all_) trim();
+}
+
+/// On a disk with room, the log keeps its free pages, because it needs them again before the next checkpoint.
+void log_writer::compact_if_due() {
+  if (!space_low_ || !takes_part_ || flusher_busy_) return;
+  if (persistence::is_log_worth_compacting({log_->size_bytes(), log_->reusable_bytes()})) compactor_.run(*log_, env_);
 }
 
 /// Damage is found while the others still have what it hit, not when a node that lags needs it.

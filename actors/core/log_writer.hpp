@@ -15,6 +15,7 @@
 
 #include "actors/admin/core_stats.hpp"
 #include "actors/admin/recent_events.hpp"
+#include "actors/core/compactor.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
 #include "persistence/log/log_marks.hpp"
@@ -64,6 +65,7 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   void begin_reads();
   void trim();
   void check_space();
+  void compact_if_due();
   void scrub();
 
   const log_writer_settings settings_;
@@ -85,6 +87,8 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   bool flush_sent_ = false;  ///< at most one such message is in the mailbox: each would cost a sync
   bool space_low_ = false, trim_all_ = false;
   bool checkpoint_lacks_space_ = false;
+  std::uint64_t checkpoint_reusable_bytes_ = 0;
+  compactor compactor_{"transaction log"};
   bool takes_part_ = false;  ///< in an epoch: before that, known damage may be waiting for others to mend it
   std::int64_t scrubbed_us_ = 0;
   zxid_t scrubbed_ = 0;  ///< up to here the log was read again

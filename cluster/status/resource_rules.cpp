@@ -18,9 +18,9 @@ finding low_disk(const node_report& report, const node_commands& node) {
                     size_text(report.health.disk_free_bytes) + " are free"};
   if (is_full) found.summary += ". Writes are refused when the quorum needs this node";
   found.remedies.push_back(
-      {"Enlarge the disk, or delete other files on it. In the data directory, only `ballast`, `damaged` and "
-       "`before-*` may be deleted. If the server log says that the checkpoint waits, it names the space that is "
-       "needed.",
+      {"Enlarge the disk, or delete other files on it. If the tree has filled the disk, delete znodes. In the data "
+       "directory, only `ballast`, `damaged` and `before-*` may be deleted. If the server log says that the "
+       "checkpoint waits, it names the space that is needed.",
        node.on_node("df -h " + node.data_dir() + " && du -sh " + node.data_dir() + "/*"),
        {action::free_disk_space, {report.id}}});
   return found;

@@ -82,6 +82,12 @@ auto lmdb_state::guarded(F&& f) {
 zxid_t lmdb_state::zxid() const { return zxid_; }
 std::size_t lmdb_state::size_bytes() const { return env_->used_bytes(); }
 std::size_t lmdb_state::page_bytes() const { return env_->page_size(); }
+std::size_t lmdb_state::reusable_bytes() const { return env_->reusable_bytes(); }
+
+std::optional<std::string> lmdb_state::compact() {
+  if (install_ || (unfinished_ && unfinished_->copy)) return "the next checkpoint is being written to a second file";
+  return guarded([&] { return env_->compact(); });
+}
 
 state_sum lmdb_state::sum_of(table_txn& txn) {
   state_sum out;

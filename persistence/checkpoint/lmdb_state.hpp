@@ -43,6 +43,8 @@ class lmdb_state : public state_store {
   bool install_chunk(const zab::snap_chunk&) override;
   void abandon_install() override;
   std::size_t size_bytes() const override;
+  std::size_t reusable_bytes() const override;
+  std::optional<std::string> compact() override;
   std::size_t page_bytes() const override;
   std::size_t scrub(std::size_t max_bytes) override;
   /// Every row, verified, in the order in which a learner takes them; what is handed over is valid during the call. All in

@@ -174,6 +174,14 @@ std::unique_ptr<staged_tables> lmdb_env::stage_copy() {
   return std::make_unique<lmdb_staging>(*this, lmdb_staging::start::copy);
 }
 
+bool lmdb_env::is_outdated() const {
+  mdb_filehandle_t fd = -1;
+  struct stat opened {};
+  struct stat named {};
+  return access_ == access::beside_writer && mdb_env_get_fd(env_, &fd) == 0 && ::fstat(fd, &opened) == 0 &&
+         ::stat(file_.c_str(), &named) == 0 && opened.st_ino != named.st_ino;
+}
+
 std::size_t lmdb_env::used_bytes() const {
   MDB_envinfo info;
   if (auto rc = mdb_env_info(env_, &info)) fail("read its description", rc);

@@ -13,10 +13,10 @@ class lmdb_replacement final : public table_replacement {
 
   bool append(std::size_t table, std::uint64_t key, std::string_view value) override;
   void commit() override;
-
- private:
+  /// Writes the rows that were appended so far, and leaves the target unchanged.
   void commit_batch();
 
+ private:
   lmdb_staging staging_;
   std::unique_ptr<table_txn> batch_;
   std::size_t batch_bytes_ = 0;

@@ -76,6 +76,11 @@ zxid_t journaled_log::last_but(std::size_t records, std::size_t bytes) const {
 std::size_t journaled_log::size_bytes() const { return lmdb_.size_bytes() + journal_->mark().size_bytes; }
 std::size_t journaled_log::reusable_bytes() const { return lmdb_.reusable_bytes(); }
 
+std::optional<std::string> journaled_log::compact() {
+  end_flush();
+  return guarded_([&] { return lmdb_.compact(); });
+}
+
 void journaled_log::write(std::span<const zab::persist_op> ops) {
   guarded_([&] {
     if (lmdb_.flush_has_run()) end_flush();  // no write is acknowledged after a failed flush

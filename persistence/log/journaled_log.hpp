@@ -50,6 +50,7 @@ class journaled_log : public log_store, public flushes_in_background {
   bool trim_pending() const override;
   std::size_t size_bytes() const override;
   std::size_t reusable_bytes() const override;
+  std::optional<std::string> compact() override;
 
   void set_level(level_t) override;
   std::shared_ptr<log_flush> begin_flush(when) override;

@@ -91,7 +91,15 @@ void lmdb_log::recover(table_txn& txn) {
   trim_to_ = now_.state.base;
 }
 
-void lmdb_log::refresh() { recover(*env_->begin(table_txn::mode::read)); }
+void lmdb_log::refresh() {
+  // After a compaction, the old file's mark no longer says which blocks of the journal are valid.
+  const bool is_outdated = env_->is_outdated();
+  const auto journal_id = journal_.id;
+  if (is_outdated) env_->reopen();
+  recover(*env_->begin(table_txn::mode::read));
+  if (is_outdated && journal_id != 0 && journal_.id != journal_id)
+    throw storage_error(env_->file().string() + ": was replaced by another log while it was read; try again");
+}
 
 bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f) {
   auto txn = env_->begin(table_txn::mode::read);
@@ -160,6 +168,13 @@ zxid_t lmdb_log::unfinished_install() const { return now_.install; }
 bool lmdb_log::trim_pending() const { return now_.leftovers || trim_to_ > now_.state.base; }
 std::size_t lmdb_log::size_bytes() const { return env_->used_bytes(); }
 std::size_t lmdb_log::reusable_bytes() const { return env_->reusable_bytes(); }
+
+std::optional<std::string> lmdb_log::compact() {
+  return guarded_([&] {
+    if (flush_) throw std::logic_error("log: a compaction during a flush");
+    return env_->compact();
+  });
+}
 
 void lmdb_log::write(std::span<const zab::persist_op> ops) {
   guarded_([&] { write_unguarded(ops, journal_); });

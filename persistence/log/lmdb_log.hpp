@@ -53,6 +53,7 @@ class lmdb_log : public log_store {
   bool trim_pending() const override;
   std::size_t size_bytes() const override;
   std::size_t reusable_bytes() const override;
+  std::optional<std::string> compact() override;
 
   std::size_t file_bytes() const { return env_->file_bytes(); }
 

@@ -6,6 +6,7 @@
 /// everything: the node stops, since neither LMDB nor the kernel can be trusted after a failed sync.
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <stdexcept>
 #include <string>
@@ -92,6 +93,8 @@ class log_store {
   virtual std::size_t size_bytes() const = 0;
   /// Of those, about: what takes records without more of the disk, since what stood there was trimmed.
   virtual std::size_t reusable_bytes() const { return 0; }
+  /// As table_store::compact: returns the reason if that is not possible now.
+  virtual std::optional<std::string> compact() { return std::nullopt; }
 };
 
 }  // namespace troupe::persistence

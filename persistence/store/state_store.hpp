@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cluster/log_record.hpp"
@@ -36,6 +37,10 @@ class state_store {
   /// No more pieces come: what an unfinished install holds is released. Nothing happens if there is none.
   virtual void abandon_install() = 0;
   virtual std::size_t size_bytes() const = 0;
+  /// The free pages among those bytes.
+  virtual std::size_t reusable_bytes() const { return 0; }
+  /// As table_store::compact: returns the reason if that is not possible now.
+  virtual std::optional<std::string> compact() { return std::nullopt; }
   /// A write of one row copies so much.
   virtual std::size_t page_bytes() const { return 4096; }
   /// Reads about so many bytes more of the checkpoint, from the beginning again after its end. Returns how many it

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "persistence/store/log_store.hpp"
@@ -94,6 +95,11 @@ class table_store {
   virtual std::unique_ptr<table_replacement> begin_replacement(std::size_t tables);
   /// A copy of all rows, for a change that is too large for one transaction. Returns nullptr if there is no space for it.
   virtual std::unique_ptr<staged_tables> stage_copy() { return nullptr; }
+  /// Returns the free pages to the file system, atomically. No write, replacement or copy may be in progress. If the new file cannot be
+  /// written, this returns the reason, and the store stays usable.
+  virtual std::optional<std::string> compact() { return std::nullopt; }
+  /// For a reader beside a running node: the node has replaced the file, so later commits are visible only after reopen().
+  virtual bool is_outdated() const { return false; }
 
   virtual const std::filesystem::path& file() const = 0;
   virtual std::size_t used_bytes() const = 0;  ///< end of the last page that was ever used

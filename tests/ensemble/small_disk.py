@@ -1,10 +1,16 @@
 """An ensemble on a real disk that its logs fill: first writes are refused; where they may go on, nodes stop and say why. As
-soon as there is room all is well again, and nothing that was acknowledged is lost."""
+soon as there is room all is well again, and nothing that was acknowledged is lost. If the tree has filled the disks, deletes are enough.
+
+SMALL_DISK_ROUNDS sets how often the volumes are filled and emptied."""
 
 import ctypes
+import fcntl
+import functools
 import os
+import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 
 import harness
@@ -26,6 +32,20 @@ def unmount(directory):
     os.rmdir(directory)
 
 
+@functools.cache
+def has_private_mounts():
+    return ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0 and mount("--make-rprivate", "/").returncode == 0
+
+
+def small_volume(test_class, megabytes):
+    directory = tempfile.mkdtemp(prefix="small-disk-")
+    test_class.addClassCleanup(unmount, directory)
+    # Mounts of our own, which nobody else sees and which go with the last of our processes.
+    if not has_private_mounts() or mount("-t", "tmpfs", "-o", "size=%dm" % megabytes, "tmpfs", directory).returncode != 0:
+        raise unittest.SkipTest("no right to mount a small file system")
+    return directory
+
+
 class SmallDisk(harness.EnsembleTest):
     processes = True
     settings = {"ballast": "false", "min-free-space": '"%dMiB"' % MIN_FREE_MB, "tick": "100ms",
@@ -33,12 +53,7 @@ class SmallDisk(harness.EnsembleTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.disk = tempfile.mkdtemp(prefix="small-disk-")
-        cls.addClassCleanup(unmount, cls.disk)
-        # Mounts of our own, which nobody else sees and which go with the last of our processes.
-        if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0 or mount("--make-rprivate", "/").returncode != 0 or \
-                mount("-t", "tmpfs", "-o", "size=%dm" % SMALL_MB, "tmpfs", cls.disk).returncode != 0:
-            raise unittest.SkipTest("no right to mount a small file system")
+        cls.disk = small_volume(cls, SMALL_MB)
         super().setUpClass()
         cls.ensemble.down()
         for node in cls.ensemble.nodes:  # the data only: what the nodes say needs room, too
@@ -116,6 +131,106 @@ class SmallDisk(harness.EnsembleTest):
             self.ensemble.restart(node)
         self.ensemble.wait_for_all()
         self.check_written()
+
+
+class RunawayClient(harness.EnsembleTest):
+    """Each node has a volume of its own."""
+
+    processes = True
+    settings = {"ballast": "false", "min-free-space": '"48MiB"', "snapshot-distance-bytes": '"4MiB"', "max-session-timeout": "60s"}
+    volume_mb = 192
+    value = b"x" * 500_000
+
+    @classmethod
+    def setUpClass(cls):
+        cls.volumes = {node: small_volume(cls, cls.volume_mb) for node in range(1, cls.size + 1)}
+        super().setUpClass()
+        cls.ensemble.down()
+        for node, volume in cls.volumes.items():
+            cls.ensemble.configure(node, {"data-dir": '"%s/data"' % volume})
+            cls.ensemble.mark_new(node)
+            cls.ensemble.restart(node)
+
+    def setUp(self):
+        self.ensemble.wait_for_all()
+        self.writer = self.client(timeout=60)
+        self.writer.ensure_path("/junk")
+
+    def file_mb(self, node, store):
+        return os.path.getsize(f"{self.volumes[node]}/data/{store}/data.mdb") >> 20
+
+    def try_create(self, prefix):
+        """The value is too large to wait for room, so a refusal closes the connection."""
+        try:
+            return self.writer.create(prefix, self.value, sequence=True)
+        except ConnectionLoss:
+            return None
+
+    def fill(self):
+        def is_full():
+            while self.try_create("/junk/n-"):
+                pass
+            return "nearly full" in log.flushed() and not self.try_create("/junk/n-")
+        log = self.ensemble.server_log().from_now()
+        wait_until(is_full, "writes are refused")
+
+    def delete(self, every=1):
+        for name in sorted(self.writer.retry(self.writer.get_children, "/junk"))[::every]:
+            self.writer.retry(self.writer.delete, "/junk/" + name, recursive=True)
+
+    def wait_for_write(self):
+        return wait_until(lambda: self.try_create("/kept-"), "writes resume")
+
+    def wait_for_space(self, nodes):
+        wait_until(lambda: all(self.file_mb(node, "state") < 32 for node in nodes), "the checkpoints are compacted")
+
+    def test_1_a_busy_value_takes_a_share_of_the_volume_unless_the_key_is_set(self):
+        self.ensemble.configure(1, {"log-retain-bytes": '"1GiB"'})
+        self.ensemble.kill(1)
+        self.ensemble.restart(1)
+        self.ensemble.wait_for_all()
+        self.ensemble.configure(1, {"log-retain-bytes": None})
+        first = self.writer.retry(self.writer.set, "/junk", b"").mzxid
+        for _ in range(100):  # These take a quarter of the volume.
+            self.writer.retry(self.writer.set, "/junk", self.value)
+        for node in 2, 3:
+            self.ensemble.wait_for_metric(node, "log_base", above=first)
+        self.assertLess(self.ensemble.fresh_metrics(1)["log_base"], first)
+        self.ensemble.server_log().assert_lacks("compacted the")
+
+    def test_2_deletes_free_the_volumes_even_if_a_node_is_killed_while_it_compacts(self):
+        kept = []
+        for turn in range(int(os.environ.get("SMALL_DISK_ROUNDS", "1"))):
+            self.fill()
+            victim = turn % self.size + 1
+            others = {node: self.ensemble.pid(node) for node in self.volumes if node != victim}
+            state = self.volumes[victim] + "/data/state"
+            # A node cannot put the new file in place while a reader, such as a backup, has this lock.
+            reader = os.open(state, os.O_RDONLY)
+            self.addCleanup(os.close, reader)
+            fcntl.flock(reader, fcntl.LOCK_SH)
+            self.delete()
+            deleted_at = time.monotonic()
+            kept.append(self.wait_for_write())
+            resumed_s = time.monotonic() - deleted_at
+            self.wait_for_space(others)
+            print("writes resumed after %.1f s; the space was back after %.1f s; MiB used: %s" %
+                  (resumed_s, time.monotonic() - deleted_at, [shutil.disk_usage(self.volumes[n]).used >> 20 for n in others]))
+            wait_until(lambda: os.path.exists(state + "/data.mdb.incoming"), "the victim compacts its checkpoint")
+            self.ensemble.kill(victim)
+            fcntl.flock(reader, fcntl.LOCK_UN)
+            self.ensemble.restart(victim)
+            self.wait_for_space([victim])
+            self.ensemble.wait_for_all()
+            self.assertEqual({node: self.ensemble.pid(node) for node in others}, others)
+        tree = check_trees_are_equal(self)
+        self.assertEqual([path for path in kept if tree[path][0] != self.value], [])
+
+    def test_3_writes_resume_if_only_a_third_of_the_tree_is_deleted(self):
+        self.fill()
+        self.delete(every=3)
+        for _ in range(20):
+            self.wait_for_write()
 
 
 if __name__ == "__main__":
