@@ -45,11 +45,11 @@ key_store read_store(const std::filesystem::path& file, const std::string& passw
   if (bytes.empty()) fail(file, "is empty");
   try {
     return parse_key_store(bytes, password, part);
-  } catch (const std::runtime_error& e) {
-    const std::string what = e.what();
+  } catch (const password_error& e) {
     const auto* key = part == store_part::certificates ? "ca" : "key";
-    const bool is_about_password = what.find("password") != std::string::npos;
-    fail(file, is_about_password ? fmt::format("{} (see the *-{}-password keys)", what, key) : what);
+    fail(file, fmt::format("{} (see the *-{}-password keys)", e.what(), key));
+  } catch (const std::runtime_error& e) {
+    fail(file, e.what());
   }
 }
 

@@ -84,7 +84,7 @@ key_ptr decrypt_jks_key(std::string_view der, const std::string& password) {
   }
   if (sha1(secret + plain) != in.take(sha1_bytes)) {
     if (password.empty()) reject_password(password);
-    throw std::runtime_error("the key has another password than the store; make them equal with `keytool -keypasswd`");
+    throw password_error("the key has another password than the store; make them equal with `keytool -keypasswd`");
   }
   return own_key(from_der(d2i_AutoPrivateKey, plain));
 }

@@ -66,8 +66,8 @@ key_ptr own_key(EVP_PKEY* key) {
 
 void reject_password(const std::string& password) {
   ERR_clear_error();
-  throw std::runtime_error(password.empty() ? "cannot be opened without a password"
-                                            : "the password is wrong, or the file is corrupt");
+  throw password_error(password.empty() ? "cannot be opened without a password"
+                                        : "the password is wrong, or the file is corrupt");
 }
 
 key_store parse_key_store(std::string_view bytes, const std::string& password, store_part part) {

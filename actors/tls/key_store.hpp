@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,11 @@ struct key_store {
   std::vector<certificate_ptr> certificates;  ///< all, in the order of the file
   /// Those that the file trusts when it is used as a trust store. As in Java, they exclude the CAs in the chain of a key.
   std::vector<certificate_ptr> trusted;
+};
+
+/// The password is missing or wrong.
+struct password_error : std::runtime_error {
+  using std::runtime_error::runtime_error;
 };
 
 /// All of them throw std::runtime_error with a text that can follow the name of the file. An empty password means none.

@@ -88,8 +88,8 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
 
 std::string advice_for(const connection_lost& lost) {
   const std::string text = lost.what();
-  if (text == "Not connected") return "connect starts a new session";
-  if (text.ends_with(unknown_outcome))
+  if (dynamic_cast<const not_connected*>(&lost) != nullptr) return "connect starts a new session";
+  if (dynamic_cast<const unknown_outcome*>(&lost) != nullptr)
     return "Check the outcome before you retry: get, stat and ls work as soon as a server is available";
   if (text.find("closed the connection") != std::string::npos)
     return "A server that closes the connection immediately has no quorum. Check that enough nodes are running (echo "

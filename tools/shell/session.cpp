@@ -132,7 +132,7 @@ std::chrono::milliseconds session::patience() const {
 }
 
 client& session::connection() {
-  if (closed_) throw connection_lost("Not connected");
+  if (closed_) throw not_connected();
   if (client_) return *client_;
   const auto end = std::chrono::steady_clock::now() + patience();
   for (;;) try {
@@ -194,7 +194,7 @@ std::string session::ask(zk::op op, const std::string& path, const request& body
       });
       wait_for_all();
     } catch (const connection_lost& e) {
-      if (!only_reads(op)) throw connection_lost(std::string(e.what()) + unknown_outcome);
+      if (!only_reads(op)) throw unknown_outcome(e.what());
       if (again) throw;
       continue;
     }
@@ -238,7 +238,7 @@ void session::add_identity(const client_options::identity& who) {
 }
 
 bool session::idle(std::chrono::milliseconds most, int other) {
-  if (!client_ && ticket_.id == 0) throw connection_lost("Not connected");  // nothing to keep alive
+  if (!client_ && ticket_.id == 0) throw not_connected();  // nothing to keep alive
   try {
     if (!client_) connect();
     return client_->idle(most, other);

@@ -27,8 +27,16 @@ struct refusal : std::runtime_error {
   std::string path;
 };
 
-/// Ends the text of a connection_lost if a write was under way.
-inline const std::string unknown_outcome = "; whether the request was carried out is not known";
+/// The user has closed the session, or there never was one.
+struct not_connected : connection_lost {
+  not_connected() : connection_lost("Not connected") {}
+};
+
+/// The connection was lost while a write was in flight.
+struct unknown_outcome : connection_lost {
+  explicit unknown_outcome(const std::string& why)
+      : connection_lost(why + "; whether the request was carried out is not known") {}
+};
 
 struct session_options {
   std::string servers = "localhost:2181";  ///< as ZooKeeper's connect strings: "host:port,host:port/below/this/path"

@@ -110,7 +110,8 @@ void shell::fail(const refusal& refused) {
 
 void shell::fail(const connection_lost& lost) {
   const std::string text = lost.what();
-  fail(command_error(text == "Not connected" ? text : "ConnectionLoss: " + text, advice_for(lost)));
+  fail(command_error(dynamic_cast<const not_connected*>(&lost) != nullptr ? text : "ConnectionLoss: " + text,
+                     advice_for(lost)));
 }
 
 void shell::fail(const command_error& error) {
