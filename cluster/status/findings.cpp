@@ -39,6 +39,18 @@ stop_verdict verdict_by_disks(const ensemble_view& view, node_id id, const std::
   return {true, "a quorum stays in sync: " + nodes_text(others)};
 }
 
+/// The voters with full memory, if the leader has heard of none of them. The next leader may, and then refuses new znodes.
+std::vector<node_id> full_voters_unknown_to_leader(const ensemble_view& view) {
+  const auto in_sync = view.voters_in_sync();
+  std::vector<node_id> full;
+  for (const auto& node : view.nodes) {
+    if (!view.members.votes(node.id) || !node.report || node.report->health.memory != health::state::critical) continue;
+    if (std::ranges::count(in_sync, node.id) != 0) return {};
+    full.push_back(node.id);
+  }
+  return full;
+}
+
 /// A follower of release 0.2 does not say where its leader is, so the leader may be a node that was not asked.
 std::string reason_without_leader(const ensemble_view& view) {
   const bool has_old_follower = std::ranges::any_of(view.nodes, [](const auto& node) {
@@ -108,7 +120,12 @@ stop_verdict safe_to_stop(const ensemble_view& view, node_id id) {
   auto others = view.is_serving() ? view.voters_in_sync() : mirroring_voters(view);
   std::erase_if(others,
                 [&](node_id other) { return other == id || view.find(other)->report_age_ms > stale_report_ms; });
-  if (can_serve(view, others, link_state::up)) return verdict_by_disks(view, id, others);
+  if (can_serve(view, others, link_state::up)) {
+    if (const auto full = full_voters_unknown_to_leader(view); id == view.leader() && !full.empty())
+      return {false, "the next leader would refuse new znodes, because the memory is full on " + nodes_text(full) +
+                         "; raise `memory` there first"};
+    return verdict_by_disks(view, id, others);
+  }
   if (view.members.quorum(others)) {
     return {false,
             "the quorum would be lost, because the connection is down or unreliable between " +

@@ -427,6 +427,18 @@ TEST_CASE("a process that does not answer is restarted, because starting it does
   CHECK(s.first().remedies.at(0).command == "systemctl restart troupe");
 }
 
+TEST_CASE("the leader is not safe to stop while only the other voters reach a voter whose memory is full") {
+  scene s(5);
+  s.report(4).health.memory = health::state::critical;
+  CHECK(safe_to_stop(s.view, 5).safe);  // New znodes are refused already.
+  s.leader().learners.pop_back();
+  s.report(4).role = node_role::looking;
+  CHECK_FALSE(safe_to_stop(s.view, 5).safe);
+  CHECK(safe_to_stop(s.view, 4).safe);
+  s.report(4).health.memory = health::state::ok;
+  CHECK(safe_to_stop(s.view, 5).safe);
+}
+
 TEST_CASE("a stop that would make the quorum depend on a slow disk is not safe") {
   scene s;
   s.report(1).health.disk_speed = health::state::critical;
