@@ -110,6 +110,7 @@ class ensemble {
   std::function<void(node_id)> on_truncating;  ///< it is about to truncate its log
   std::function<void(node_id to, node_id from, const shared_bytes&)> on_backup_frame;
   std::function<void(node_id, zxid_t applied)> on_stopped;  ///< gracefully
+  bool is_replacing = false;                                ///< `restore` replaces the data of running nodes
   observer& watch() { return observers_[current_]; }
   /// Everyone in service but the forsaken is up, in one epoch, with all that was committed, and nothing is under way.
   bool converged(std::string* why) const;

@@ -76,6 +76,14 @@ void ensemble::check_apart(const node& from, const node& to, const zab::message&
     at(from.id).lineage = to.lineage;
     if (is_stray(to.id)) world_.count("stray followed");
   }
+  // A restore empties the running nodes one by one, and an empty node joins the quorum that still serves. The restore must then
+  // empty it again, which the careless operator checks.
+  if (joins && is_replacing && from.lineage == current_ && to.lineage < current_ && to.up &&
+      at(from.id).port->rules().settings().mark == at(to.id).port->rules().settings().mark) {
+    observer_of(to).on_other_machine(from.id, observer_of(from).view_of(from.id));
+    at(from.id).lineage = to.lineage;
+    world_.count("emptied node rejoins the old quorum");
+  }
   // A leader that is down may have been wiped since it spoke.
   if (from.lineage == to.lineage || !to.up || to.zab->learners() == 0) return;
   const bool has_taken = std::holds_alternative<zab::truncated>(m.body) ||

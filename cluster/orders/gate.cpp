@@ -38,8 +38,11 @@ std::optional<std::string> gate::decide(const order& given, const node_state& st
   if (given.what == verb::claim && sees_source && std::exchange(member_ticket_, given.ticket) != given.ticket)
     awaits_pause_since_ms_.reset();
   const auto source = "node " + std::to_string(given.source);
-  if (state.serving && !releases && !is_done && member_ticket_ != given.ticket)
+  if (state.serving && !releases && !is_done && member_ticket_ != given.ticket) {
+    // A follower that has restarted first may serve in the old quorum again, until the others have carried out their orders.
+    if (state.done_ticket == given.ticket) return std::nullopt;
     return "it serves in a quorum to which " + source + " is not connected";
+  }
   claimed_by_ = releases ? 0 : given.ticket;
   claimed_for_ = releases ? node_id{0} : given.source;
   claimed_at_ms_ = now_ms;

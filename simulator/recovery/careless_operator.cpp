@@ -111,12 +111,17 @@ void careless_operator::run_command(node_id self, bool is_stranger) {
   } else if (setting_ == setting::victim_cut_off) {
     command.reaches = [this, self](node_id id) { return (id == victim_) == (self == victim_); };
   }
+  const auto lineage = nodes_.lineage();
   while (!command.advance()) let_time_pass(10);
+  nodes_.is_replacing = false;
+  if (nodes_.lineage() != lineage && !command.error().empty())
+    world_.breach("intact_inputs_suffice", std::string(chosen.first) + " stops halfway: " + command.error());
   world_.count(std::string("careless ") + chosen.first + (command.error().empty() ? "" : " refused"));
 }
 
 void careless_operator::restore(running_command& command) {
   command.plan({.kind = backup::replacement_kind::restore, .replace_serving = true}, {.when = {.allow_gap = true}});
+  nodes_.is_replacing = true;
   command.execute();
 }
 

@@ -113,6 +113,16 @@ TEST_CASE_FIXTURE(ordered_node, "a follower that has joined the old history agai
   CHECK(rules.accepted());
 }
 
+TEST_CASE_FIXTURE(ordered_node, "a follower that serves in the old quorum again follows once that quorum has ended") {
+  rules = gate({.done = follow}, now_ms);
+  pause_source();
+  CHECK(refusal_of(follow).empty());
+  CHECK_FALSE(rules.accepted());
+  state.serving = false;
+  CHECK(refusal_of(follow).empty());
+  CHECK(rules.accepted());
+}
+
 TEST_CASE_FIXTURE(ordered_node, "each verdict is reported once, and a survey is not") {
   refusal_of({.to = 2});
   CHECK_FALSE(rules.take_verdict());
