@@ -298,9 +298,8 @@ void backups::run_step(agent& a, backup::lane lane) {
 
 void backups::judge_failure(agent& a, const backup::task_failure& failure, const backup::contents& listed) {
   const bool is_refused = failure.kind == backup::problem_kind::foreign_repository;
-  const bool saw_renewal = is_refused && failure.text.find("was still running") != std::string::npos;
   const bool needs_operator =
-      saw_renewal
+      failure.is_lease_renewed
           ? replaced_ensemble_ran_ || repository_.ever_disturbed() || tokens_.size() > 1 || a.reported.lease_token == 0
           : is_refused && (repository_id_lost_ || lacks_proof(a.reported, listed, repository_));
   if (needs_operator) {
@@ -321,7 +320,7 @@ void backups::take_over(agent& a) {
     world_.count("repository taken over by hand");
   } catch (const persistence::storage_error& e) {
     world_.trace([&] { return std::string("  backup now --take-over fails: ") + e.what(); });
-    if (std::string_view(e.what()).ends_with("remove lease.json")) repository_.remove_lease();
+    if (dynamic_cast<const backup::lease_held*>(&e) != nullptr) repository_.remove_lease();
   }
 }
 

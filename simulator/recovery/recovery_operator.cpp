@@ -6,6 +6,8 @@
 #include "persistence/backup/operations/maintenance.hpp"
 #include "persistence/backup/operations/manual_backup.hpp"
 #include "persistence/backup/operations/manual_restore_test.hpp"
+#include "persistence/directory/directory_state.hpp"
+#include "persistence/log/commit_point.hpp"
 
 namespace troupe::sim {
 
@@ -115,19 +117,39 @@ void recovery_operator::back_up() {
   const bool was_ready = is_sound() && owns_repository();
   const auto instance = n.instance;
   const bool lacked_token = repository_.has_lease_of_other(machine.records[data].lease_token);
-  const auto command = [&] {
-    backup::manual_backup operation(machine, {data});
-    const auto taken = operation.execute();
-    if (taken.last < operation.plan().committed)
-      world_.breach("loss_as_announced",
-                    "the backup " + taken.name + " ends before " + persistence::zxid_text(operation.plan().committed));
+  const auto known = was_ready ? persistence::read_commit_point(data, machine.medium_of(data)) : 0;
+  const bool lacked_id = was_ready && *persistence::read_directory(data, machine.medium_of(data)).ensemble_id == 0;
+  const auto began_us = world_.now_us();
+  const auto may_lag = [&] {
+    const bool has_served = n.up && n.role != commit::role::looking && n.turned_us < began_us;
+    return !has_served || known < listing().last_listed();
   };
-  run("backup now", machine, command, [&](const std::string& error) {
-    const bool lags = mentions(error, {"back up a node that serves", "back up another node"});
-    const bool lacks_token = mentions(error, {"holds the lease", "was still running"}) &&
-                             (lacked_token || repository_.has_lease_of_other(machine.records[data].lease_token));
-    return lags || lacks_token || !was_ready || !is_sound() || n.instance != instance;
-  });
+  const auto lacks_token = [&] {
+    return lacked_token || repository_.has_lease_of_other(machine.records[data].lease_token);
+  };
+  bool is_rightly_refused = false;
+  const auto command = [&] {
+    try {
+      backup::manual_backup operation(machine, {data});
+      const auto taken = operation.execute();
+      if (taken.last < operation.plan().committed)
+        world_.breach("loss_as_announced", "the backup " + taken.name + " ends before " +
+                                               persistence::zxid_text(operation.plan().committed));
+    } catch (const backup::node_lags&) {
+      is_rightly_refused = may_lag();
+      throw;
+    } catch (const backup::lease_held&) {
+      is_rightly_refused = lacks_token();
+      throw;
+    } catch (const backup::backup_error& e) {
+      // Without its history id, or after a jump of a clock, a node that lags cannot prove that the backups are its own.
+      const bool lacks_proof = lacked_id || world_.times("wall clock jump") != 0;
+      is_rightly_refused = e.kind() == backup::problem_kind::foreign_repository && lacks_proof && may_lag();
+      throw;
+    }
+  };
+  run("backup now", machine, command,
+      [&](const std::string&) { return is_rightly_refused || !was_ready || !is_sound() || n.instance != instance; });
 }
 
 /// A machine of the replaced ensemble still runs its cron job.

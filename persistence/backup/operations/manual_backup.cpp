@@ -36,9 +36,9 @@ void require_no_step_back(const contents& all, const node_files& node, zxid_t co
   if (all.bases.empty()) return;
   const auto& newest = all.bases.back();
   if (committed >= newest.last || node_log(node).epoch() <= newest.epoch) return;
-  throw storage_error(node.data.string() + ": is known to be committed only up to " +
-                      persistence::zxid_text(committed) + ", and its backup would supersede the more complete backup " +
-                      newest.name + "; back up a node that serves. If the ensemble was rolled back, add --take-over");
+  throw node_lags(node.data.string() + ": is known to be committed only up to " + persistence::zxid_text(committed) +
+                  ", and its backup would supersede the more complete backup " + newest.name +
+                  "; back up a node that serves. If the ensemble was rolled back, add --take-over");
 }
 
 /// If nothing was written since a backup, that backup stands in for the new one.
@@ -55,10 +55,10 @@ void check_repeated_backup(store& repository, const contents& all, const std::st
 }
 
 [[noreturn]] void refuse_leased(const foreign_lease& lease) {
-  throw storage_error("another ensemble holds the lease on the repository for " +
-                      std::to_string(lease.remaining_ms / 1000 + 1) +
-                      " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) "
-                      "has expired. If that ensemble is stopped and the wait does not shrink, remove lease.json");
+  throw lease_held("another ensemble holds the lease on the repository for " +
+                   std::to_string(lease.remaining_ms / 1000 + 1) +
+                   " s more. Name another repository, or stop that ensemble and retry when its lease (lease.json) "
+                   "has expired. If that ensemble is stopped and the wait does not shrink, remove lease.json");
 }
 
 }  // namespace
@@ -107,8 +107,7 @@ void manual_backup::survey() {
 void manual_backup::find_commit_point() {
   const auto& node = request_.node;
   if (node_log(node).is_replaced())
-    throw storage_error(node.data.string() +
-                        ": the node has not finished copying the leader's data; back up another node");
+    throw node_lags(node.data.string() + ": the node has not finished copying the leader's data; back up another node");
   plan_.logged = node_log(node).last();
   if (node_log(node).decides_alone()) {
     env_.sync_journal(node.data);
@@ -123,9 +122,8 @@ void manual_backup::find_commit_point() {
     plan_.committed = recorded_commit_point(node);
   }
   if (plan_.committed == 0)
-    throw storage_error(
-        node.data.string() +
-        ": no transaction is known to be committed; back up a node that serves, or see `troupe recover`");
+    throw node_lags(node.data.string() +
+                    ": no transaction is known to be committed; back up a node that serves, or see `troupe recover`");
 }
 
 /// A clone or a restore drill may run the same cron job as the original ensemble.

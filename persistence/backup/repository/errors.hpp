@@ -39,6 +39,24 @@ class repository_changed : public backup_error {
   explicit repository_changed(const std::string& text) : backup_error(problem_kind::repository_missing, text) {}
 };
 
+/// Another ensemble holds the lease on the repository, and may or may not still run.
+class lease_held : public backup_error {
+ public:
+  explicit lease_held(const std::string& text) : backup_error(problem_kind::foreign_repository, text) {}
+};
+
+/// Another ensemble has renewed its lease since this one was made, so waiting does not help.
+class lease_renewed : public lease_held {
+ public:
+  using lease_held::lease_held;
+};
+
+/// The node is too far behind its ensemble for a backup. Another node will do.
+class node_lags : public persistence::storage_error {
+ public:
+  using storage_error::storage_error;
+};
+
 /// Not a std::runtime_error, which the readers of a file would take for corruption.
 class memory_shortage : public std::exception {
  public:

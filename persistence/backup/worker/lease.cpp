@@ -88,8 +88,7 @@ lease_term read_lease_term(const store& repository) {
 
 void foreign_lease::require_not_renewed() const {
   if (!renewed) return;
-  throw backup_error(
-      problem_kind::foreign_repository,
+  throw lease_renewed(
       "the repository belongs to another ensemble, which was still running after this ensemble was cloned, restored or "
       "recovered. For a clone or a restore drill, remove the key `backup` or name another repository. To replace the "
       "other "

@@ -36,6 +36,7 @@ enum class workload : std::uint8_t {
 struct task_failure {
   problem_kind kind = problem_kind::other;
   std::string text;
+  bool is_lease_renewed = false;  ///< by another ensemble
 };
 
 class task {
@@ -50,7 +51,7 @@ class task {
       needs_admission_ = true;
       log(severity::info, e.what());
     } catch (const backup_error& e) {
-      failure_ = {e.kind(), e.what()};
+      failure_ = {e.kind(), e.what(), dynamic_cast<const lease_renewed*>(&e) != nullptr};
     } catch (const std::exception& e) {
       failure_ = {problem_kind::other, e.what()};
     }
