@@ -83,7 +83,7 @@ class restoration {
     require_log_of(base, parts.label());
     if (junction_) junction_->finish(parts.label());
   }
-  const time_limit& limit() const { return limit_; }
+  time_limit& limit() { return limit_; }
   bool done() const { return done_; }
 
  private:
@@ -154,6 +154,25 @@ std::vector<log_piece> log_to_apply(const contents& all, const manifest& base, c
   const auto intact = without_marked_files(all);
   const bool suffices = intact.end_of(base) >= std::min(all.end_of(base), when.zxid.value_or(INT64_MAX));
   return pieces_after(base.last, suffices ? intact.log : all.log);
+}
+
+/// Where the log of `base` ends, the records in a later base backup may continue the history, with the times of another clock.
+void add_later_backups(const store& from, contents all, const manifest& base, time_limit& limit) try {
+  const auto end = all.end_of(base);
+  const auto covered = coverage_of(all);
+  const auto range = std::ranges::find_if(covered.ranges, [&](const auto& one) { return one.last >= end; });
+  if (range == covered.ranges.end() || range->last == end) return;
+  std::erase_if(all.bases, [&](const manifest& other) {
+    return other.checkpoint > range->last || conflicts(relate(lineage_of(other), lineage_of(base)));
+  });
+  for_each_record(from, all, end + 1, [&](const log_record& record) {
+    limit.add_left_out(record);
+    return true;
+  });
+} catch (const damaged_file&) {
+  // The restore does not need this file, and could not go beyond it.
+} catch (const unreadable_file& e) {
+  if (e.kind() != problem_kind::key_mismatch) throw;
 }
 
 const manifest* base_before(const store& from, const contents& all, const manifest& m) {
@@ -237,6 +256,7 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
     if (!to.done() && out->tree().zxid() != piece.last)
       throw damaged_file(piece.name() + ": ends at " + zxid_text(out->tree().zxid()) + hint_of(m, good));
   }
+  if (when.time_ms && !when.zxid && to.done()) add_later_backups(from, all, m, to.limit());
   to.limit().require_unambiguous(out->tree().zxid());
   if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
   if (out->tree().zxid() == 0) throw storage_error("the backup " + m.name + " is empty");

@@ -63,7 +63,25 @@ TEST_CASE_FIXTURE(operated_node, "a backup by hand of one of several voters ends
 TEST_CASE_FIXTURE(operated_node, "a backup by hand of a voter that has received nothing yet advises another node") {
   persistence::establish(*persistence::open_storage({.directory = fresh.path, .ballast = false}).log, 1);
   persistence::write_origin(fresh.path, {}, persistence::system_medium());
-  CHECK_THROWS_WITH(manual_backup(env, {fresh.path}).execute(), Contains("back up a node that serves"));
+  CHECK_THROWS_WITH_AS(manual_backup(env, {fresh.path}).execute(), Contains("back up a node that serves"), node_lags);
+}
+
+TEST_CASE_FIXTURE(operated_node, "a backup by hand waits until the log continues a checkpoint from the leader") {
+  persistence::write_origin(data.path, {}, persistence::system_medium());
+  const auto copied = make_zxid(leading, counter + 10);
+  int pauses = 0;
+  env.while_sleeping = [&] {
+    if (++pauses == 1) {
+      persistence::write(*node.log, {zab::begin_install{copied}});
+      auto checkpoint = node.database->take_delta();
+      checkpoint.zxid = copied;
+      node.state->write(checkpoint);
+    }
+    if (pauses == 3) persistence::write(*node.log, {zab::reset_log{copied}});
+  };
+  manual_backup operation(env, {data.path});
+  CHECK(pauses == 3);
+  CHECK(operation.execute().last == copied);
 }
 
 TEST_CASE_FIXTURE(operated_node, "a backup by hand replaces a corrupted backup of the same transaction") {
@@ -164,6 +182,24 @@ TEST_CASE_FIXTURE(operated_node, "the end of a membership change does not make t
   commit(message);
   kept.take(data.path, last(), now_ms);
   CHECK(point_for({.when = {.time_ms = began_ms}}).zxid == before);
+}
+
+TEST_CASE_FIXTURE(operated_node, "the time of a restore is ambiguous if the clock went back in a later base backup") {
+  const restore_request request{.when = {.time_ms = now_ms}};
+  const auto before = last();
+  now_ms += 1000;
+  create();
+  kept.take(data.path, last(), now_ms);
+  node.state->write(node.database->take_delta());
+  create();
+  kept.take(data.path, last(), now_ms);
+  CHECK(point_for(request).zxid == before);
+  now_ms -= 1000;
+  create();
+  const auto newest = kept.take(data.path, last(), now_ms + 2000);
+  CHECK_THROWS_WITH(point_for(request), Contains("is ambiguous"));
+  cut_off(newest.file_name());
+  CHECK(point_for(request).zxid == before);
 }
 
 TEST_CASE_FIXTURE(operated_node, "check finds a corrupt file that would stop the start of a node") {
