@@ -22,8 +22,16 @@ void status_check::poll() {
 void status_check::judge(const node& n, const status::ensemble_status& now) {
   const auto name = status::node_text(n.id);
   bool reports_no_quorum = false;
+  bool reports_fence = false;
   for (const auto& found : now.findings) {
     world_.count("finding " + found.id);
+    // The remedies of no-quorum would make a second ensemble, so these two findings replace it.
+    const bool is_fence = found.id == "node-fenced";
+    const bool is_return = found.id == "returned-to-zookeeper";
+    if ((is_fence && world_.times("node fenced") == 0) ||
+        (is_return && world_.times("way back: ZooKeeper starts") == 0))
+      world_.breach("status_is_true", name + " reports " + found.id + ", which has not happened");
+    reports_fence = reports_fence || ((is_fence || is_return) && found.level == status::severity::critical);
     reports_no_quorum = reports_no_quorum || found.id == "no-quorum";
     const auto& remedies = found.remedies;
     if (!std::ranges::is_sorted(remedies, {}, &status::remedy::loses_data) ||
@@ -34,11 +42,6 @@ void status_check::judge(const node& n, const status::ensemble_status& now) {
     world_.breach("status_is_true", name + " leads, but reports: " + now.findings.front().summary);
   // A report stays until the next one arrives, or its connection times out.
   const auto delay_ms = world_.set.link_timeout_ms + world_.set.slow_us / 1000 + msg::replication_state::period_ms;
-  // A fenced site gives that as the reason, because the remedies of no-quorum would make a second ensemble.
-  const bool reports_fence = std::ranges::any_of(now.findings, [](const auto& found) {
-    return (found.id == "node-fenced" || found.id == "returned-to-zookeeper") &&
-           found.level == status::severity::critical;
-  });
   if (world_.now_ms() - undecided_ms_ > delay_ms && !reports_no_quorum && !reports_fence)
     world_.breach("status_is_true", "no node serves, but " + name + " does not report that");
 }

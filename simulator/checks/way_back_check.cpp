@@ -110,7 +110,9 @@ void way_back_check::cancel() {
 }
 
 void way_back_check::start_zookeeper() {
-  if (!zookeeper_) zookeeper_ = export_;
+  if (zookeeper_ || !export_) return;
+  zookeeper_ = export_;
+  world_.count("way back: ZooKeeper starts");
 }
 
 bool way_back_check::run_command(void (way_back_check::*command)(), bool with_faults) {
