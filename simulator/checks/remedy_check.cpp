@@ -78,7 +78,9 @@ bool remedy_check::creates_a_znode(std::int64_t limit_ms) {
       return nodes_.leader() == id && nodes_.at(id).processor->database().node_count() > before;
     };
     nodes_.ask_leader(zk::op::create, create_sequential_znode());
-    return wait_for(has_grown, world_.set.sync_timeout_ms);
+    // The create may itself use up a small epoch. A retry after a fixed time could do so again and again.
+    wait_for([&] { return has_grown() || nodes_.leader() != id; }, world_.set.sync_timeout_ms);
+    return has_grown();
   };
   return wait_for(creates, limit_ms);
 }
