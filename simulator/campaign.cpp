@@ -17,7 +17,7 @@ namespace {
 using clock = std::chrono::steady_clock;
 
 options options_of(const campaign& c, std::uint64_t seed) {
-  auto o = random_options(seed);
+  auto o = random_options(seed, c.scenario);
   for (auto& kind : c.without) switch_off(o, kind);
   o.disabled_checks = c.disabled;
   o.trace = c.trace;
@@ -110,7 +110,7 @@ std::vector<std::string> shrink(stage& st, const campaign& c, const finding& f) 
 }
 
 void replay(std::ostream& out, const campaign& c, const std::vector<std::string>& without, const finding& f) {
-  out << "replay: troupe simulate --seed " << f.seed;
+  out << "replay: troupe simulate --seed " << f.seed << " --scenario " << draw_scenario(f.seed, c.scenario).name();
   for (auto& kind : without) out << " --without " << kind;
   for (auto& check : c.disabled) out << " --disable " << check;
   out << (f.check == same_trace_check ? " --twice\n" : " --trace\n");
@@ -125,7 +125,7 @@ report run(const campaign& c, const one_run& run_one) {
     until = start + std::chrono::duration_cast<clock::duration>(std::chrono::duration<double>(c.minutes * 60));
   report r;
   progress_line line(c, start);
-  auto tell = [&](const report& one) {
+  auto tell = [&](std::uint64_t, const report& one) {
     add(r, one);
     for (auto& f : one.findings) line.tell(f);
     line.show(r);
@@ -137,7 +137,7 @@ report run(const campaign& c, const one_run& run_one) {
   };
   if (c.jobs == 0) {
     auto run_here = make();
-    for (auto seed = c.first; seed <= c.last && clock::now() < until; ++seed) tell(run_here(seed));
+    for (auto seed = c.first; seed <= c.last && clock::now() < until; ++seed) tell(seed, run_here(seed));
   } else {
     run_on_processes({c.first, c.last, c.jobs, until, c.patience}, make, tell, [&] { line.show(r); });
   }

@@ -28,6 +28,7 @@ struct campaign {
   double minutes = 0;                 ///< takes no new seed after so long; 0: no limit
   std::vector<std::string> without;   ///< kinds of faults
   std::string only;                   ///< a kind of fault: seeds without it are skipped. Empty: none is
+  std::string scenario;               ///< the selection of `draw_scenario`
   std::set<std::string> disabled;     ///< checks and rules of the history
   bool twice = false;                 ///< each seed is run twice: its trace must be the same
   bool trace = false;                 ///< to stderr, as it happens

@@ -67,7 +67,7 @@ void add_recovery(options& o, random_stream& r) {
 
 }  // namespace
 
-options random_options(std::uint64_t seed) {
+options random_options(std::uint64_t seed, std::string_view selection) {
   // Each option draws from a stream of its own, which `of` begins, so that a new one changes none of the others.
   random_stream r(seed, "");
   auto of = [&](const char* option) -> random_stream& {
@@ -76,9 +76,13 @@ options random_options(std::uint64_t seed) {
 
   options o;
   o.seed = seed;
+  o.scenario = draw_scenario(seed, selection);
+  const bool steady = o.scenario.needs_steady_leader();
+  const bool redundant = o.scenario.needs_redundancy();
   o.voters = of("voters").one_of({3, 3, 3, 3, 3, 4, 5, 5, 1, 2});
   o.observers = of("observers").one_of({0, 0, 0, 0, 1, 1, 2});
   if (of("last weight").one_in(12) && o.voters > 2) o.last_weight = r.between<std::uint32_t>(0, 2);
+  if (redundant) o.voters = std::max(o.voters, 3);
   o.clients = of("clients").between<int>(3, 6);
   o.zab_tick_ms = of("zab tick").between(10, 40);
   o.session_tick_ms = of("session tick").between(20, 80);
@@ -88,7 +92,7 @@ options random_options(std::uint64_t seed) {
   o.window_bytes =
       of("window bytes").one_in(2) ? r.between<std::size_t>(300, 2000) : r.between<std::size_t>(2000, 60000);
   o.chunk_bytes = of("chunk bytes").between<std::size_t>(200, 4000);
-  if (of("max counter").one_in(10)) o.max_counter = r.between<std::uint32_t>(5, 60);
+  if (!steady && of("max counter").one_in(10)) o.max_counter = r.between<std::uint32_t>(5, 60);
   o.faults_ms = of("time of faults").between(2000, 8000);
   o.keys = of("keys").between<int>(2, 8);
   o.think_us = of("think time").one_in(2) ? r.between(2000, 15000) : r.between(15000, 80000);
@@ -106,10 +110,10 @@ options random_options(std::uint64_t seed) {
   draw_rates(o, few);
   o.heal = of("heal").between<int>(100, 1500);
   if (of("drift").one_in(3)) o.drift_percent = r.between<int>(1, 10);
-  if (of("slow frames").one_in(3)) o.slow_us = r.between(1000, 200'000);
-  if (of("slow sync").one_in(3)) o.slow_sync_us = r.between(1000, 300'000);
+  if (!steady && of("slow frames").one_in(3)) o.slow_us = r.between(1000, 200'000);
+  if (!steady && of("slow sync").one_in(3)) o.slow_sync_us = r.between(1000, 300'000);
   if (of("small disk").one_in(few ? 12 : 6)) o.small_disk = r.between<int>(120, 320);
-  if (of("small memory").one_in(few ? 16 : 8)) {
+  if (!redundant && of("small memory").one_in(few ? 16 : 8)) {
     o.small_memory = r.between<int>(4, 24);
     o.window_bytes = std::min<std::size_t>(o.window_bytes, 2000);  // it would take all of that memory
   }
@@ -126,7 +130,7 @@ options random_options(std::uint64_t seed) {
   if (of("snapshot distance bytes").one_in(3)) o.snapshot_distance_bytes = r.between<std::size_t>(1, 30'000);
   if (of("log retain bytes").one_in(3)) o.log_retain_bytes = r.between<std::size_t>(0, 30'000);
   if (of("max request bytes").one_in(8)) o.max_request_bytes = r.between<std::size_t>(1024, 8192);
-  if (of("timers").one_in(2)) random_timers(o, r);
+  if (!steady && of("timers").one_in(2)) random_timers(o, r);
   if (of("subscribers").one_in(4)) o.subscribers = r.between<int>(1, 2);
   if (!of("subscription bytes").one_in(3) && o.subscribers) o.subscription_bytes = r.between<std::size_t>(1, 4000);
   if (of("upgrade").one_in(5)) o.upgrade = r.between<int>(20, 90);
@@ -155,8 +159,9 @@ options random_options(std::uint64_t seed) {
 
   if (o.voters < 3) o.wipe_behind = o.older_copy = o.change_members = 0;
   if (o.voters < 3) o.rot = o.wipe = o.lost_commit = 0;  // what one disk loses, the others must have
-  if (seed % 6 == 0) add_operator(o, of("operator"));
-  if (seed % 12 == 3) add_recovery(o, of("recovery"));
+  if (o.scenario.first == opening::procedures) add_operator(o, of("operator"));
+  if (o.scenario.first == opening::commands) add_recovery(o, of("recovery"));
+  if (o.scenario.last == ending::way_back) o.super_user = true;  // `migrate back` logs in as the superuser.
   return o;
 }
 

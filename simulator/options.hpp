@@ -4,13 +4,17 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
+
+#include "simulator/scenarios.hpp"
 
 namespace troupe::sim {
 
 /// Chances are per second of virtual time and per ensemble, in thousandths: 1000 is about one a second.
 struct options {
   std::uint64_t seed = 1;
+  sim::scenario scenario;
 
   // ---- the ensemble
   int voters = 3, observers = 0, clients = 4;
@@ -94,8 +98,6 @@ struct options {
 
   int recovery = 0;  ///< how often a command for backups or disasters is run (recovery_operator.hpp)
 
-  bool way_back = false;  ///< the last phase is way_back_check, which needs `super_user`. No seed draws it
-
   // ---- disks
   std::int64_t sync_us = 200, slow_sync_us = 0;
   int stall = 0, io_error = 0, disk_full = 0, rot = 0, wipe = 0, lost_commit = 0;
@@ -114,6 +116,7 @@ struct options {
 };
 
 /// Swarm: half of the seeds switch most fault kinds off, so that what needs one kind often gets it often.
-options random_options(std::uint64_t seed);
+/// `selection` is that of `draw_scenario`.
+options random_options(std::uint64_t seed, std::string_view selection = {});
 
 }  // namespace troupe::sim

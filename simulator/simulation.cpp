@@ -19,7 +19,6 @@
 #include "simulator/clients/users.hpp"
 #include "simulator/clients/watcher.hpp"
 #include "simulator/ensemble.hpp"
-#include "simulator/faults/fault_kinds.hpp"
 #include "simulator/faults/faults.hpp"
 #include "simulator/history/check.hpp"
 #include "simulator/history/transaction_reader.hpp"
@@ -113,6 +112,7 @@ class run_of_one_seed {
 
   void phases() {
     auto& o = world_.set;
+    world_.count("scenario " + o.scenario.name());
     faults faults(world_, nodes_, clients_);
     if (o.operate) operator_.emplace(world_, nodes_, faults, [this] { begin_new_history(); });
     std::optional<recovery_operator> commands;
@@ -169,35 +169,39 @@ class run_of_one_seed {
 
   void run_last_phase() {
     const auto take_step = [this] { step(); };
-    if (world_.set.way_back) {
-      if (backups_) backups_->stop();
-      return way_back_check(world_, nodes_, take_step).run();
+    auto phase = world_.set.scenario.last;
+    if (world_.set.scenario.needs_redundancy() && !last_phase(world_, nodes_, take_step).has_redundancy()) {
+      world_.count("no redundancy left for the last phase");
+      phase = ending::remedies;
     }
-    const bool has_faults = !fault_kinds(world_.set).empty();
-    bad_disk_check bad_disk(world_, nodes_, take_step);
-    clone_check clones(world_, nodes_, take_step);
-    if (has_faults && bad_disk.suits_seed() && clones.suits_seed() && world_.chance_of("clone check").one_in(4)) {
-      if (backups_) backups_->stop();
-      return clones.run();
+    const bool uses_backups = phase == ending::remedies || phase == ending::lost_quorum || phase == ending::careless;
+    if (backups_ && !uses_backups) backups_->stop();
+    switch (phase) {
+      case ending::none:
+        return;
+      case ending::gray_failure:
+        return gray_failure_check(world_, nodes_, take_step).run();
+      case ending::remedies:
+        return remedy_check(world_, nodes_, take_step, backups_.get()).run();
+      case ending::bad_disk:
+        return bad_disk_check(world_, nodes_, take_step).run();
+      case ending::clones:
+        return clone_check(world_, nodes_, take_step).run();
+      case ending::lost_quorum:
+        return online_recovery_check(world_, nodes_, take_step, backups_.get()).run();
+      case ending::careless:
+        return careless_operator(world_, nodes_, take_step, running_backups()).run();
+      case ending::way_back:
+        return way_back_check(world_, nodes_, take_step).run();
     }
-    if (has_faults && bad_disk.suits_seed() && clones.suits_seed() && world_.chance_of("online check").one_in(4))
-      return online_recovery_check(world_, nodes_, take_step, backups_.get()).run();
-    const bool has_bad_disk = bad_disk.suits_seed() && world_.chance_of("bad disk check").one_in(2);
-    if (has_faults && !has_bad_disk && world_.chance_of("remedy check").one_in(2))
-      return remedy_check(world_, nodes_, take_step, backups_.get()).run();
-    const bool suits_careless = !world_.set.operate && bad_disk.suits_seed() && clones.suits_seed();
-    if (suits_careless && world_.chance_of("careless check").one_in(2)) {
-      if (!backups_) {
-        backups_ = std::make_unique<backups>(world_, nodes_);
-        backups_->start();
-      }
-      return careless_operator(world_, nodes_, take_step, *backups_).run();
+  }
+
+  backups& running_backups() {
+    if (!backups_) {
+      backups_ = std::make_unique<backups>(world_, nodes_);
+      backups_->start();
     }
-    if (backups_) backups_->stop();
-    if (has_bad_disk)
-      bad_disk.run();
-    else if (has_faults)
-      gray_failure_check(world_, nodes_, take_step).run();
+    return *backups_;
   }
 
   /// Nothing fails any more, and all is settled: clients change their nodes, work a little, and then only ping.

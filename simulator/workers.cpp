@@ -25,19 +25,15 @@ using clock = std::chrono::steady_clock;
 constexpr std::uint64_t no_seed = UINT64_MAX;
 
 /// One report a line: a report of a process that died in the middle of one is no line.
-std::string line_of(const report& r) {
-  nlohmann::json j{{"seeds", r.seeds},
-                   {"steps", r.steps},
-                   {"virtual_ms", r.virtual_ms},
-                   {"counts", r.counts},
-                   {"trace_hash", r.trace_hash}};
+std::string line_of(std::uint64_t seed, const report& r) {
+  nlohmann::json j{{"seed", seed},       {"seeds", r.seeds},          {"steps", r.steps}, {"virtual_ms", r.virtual_ms},
+                   {"counts", r.counts}, {"trace_hash", r.trace_hash}};
   for (auto& f : r.findings) j["findings"].push_back({{"seed", f.seed}, {"check", f.check}, {"what", f.what}});
   return j.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
-report report_of(const std::string& line) {
+report report_of(const nlohmann::json& j) {
   report r;
-  auto j = nlohmann::json::parse(line);
   r.seeds = j["seeds"], r.steps = j["steps"], r.virtual_ms = j["virtual_ms"], r.counts = j["counts"],
   r.trace_hash = j["trace_hash"];
   for (auto& f : j.value("findings", nlohmann::json::array())) r.findings.push_back({f["seed"], f["check"], f["what"]});
@@ -78,7 +74,7 @@ void write_all(int fd, const std::string& text) {
       auto seed = b.next()++;
       if (seed > d.last) break;
       b.running(job) = seed;
-      write_all(out, line_of(run_seed(seed)));
+      write_all(out, line_of(seed, run_seed(seed)));
       b.running(job) = no_seed;
     }
     _exit(0);
@@ -90,7 +86,7 @@ void write_all(int fd, const std::string& text) {
 
 class workers {
  public:
-  workers(const division& d, const std::function<seed_runner()>& make, const std::function<void(const report&)>& tell)
+  workers(const division& d, const std::function<seed_runner()>& make, const seed_listener& tell)
       : d_(d),
         make_(make),
         tell_(tell),
@@ -157,8 +153,10 @@ class workers {
     auto n = read(w.pipe, buffer, sizeof buffer);
     if (n <= 0) return over(job);
     w.text.append(buffer, static_cast<std::size_t>(n));
-    for (std::size_t end; (end = w.text.find('\n')) != std::string::npos; w.text.erase(0, end + 1))
-      tell_(report_of(w.text.substr(0, end)));
+    for (std::size_t end; (end = w.text.find('\n')) != std::string::npos; w.text.erase(0, end + 1)) {
+      const auto line = nlohmann::json::parse(w.text.substr(0, end));
+      tell_(line["seed"].get<std::uint64_t>(), report_of(line));
+    }
   }
 
   void over(std::size_t job) {
@@ -173,7 +171,7 @@ class workers {
     report r;
     r.seeds = 1;
     r.findings.push_back({seed, process_check, what_ended(w, status)});
-    tell_(r);
+    tell_(seed, r);
     if (board_.next() <= d_.last) start(job);
   }
 
@@ -202,7 +200,7 @@ class workers {
 
   const division& d_;
   const std::function<seed_runner()>& make_;
-  const std::function<void(const report&)>& tell_;
+  const seed_listener& tell_;
   board board_;
   std::vector<worker> all_;
   int open_ = 0;
@@ -210,8 +208,8 @@ class workers {
 
 }  // namespace
 
-void run_on_processes(const division& d, const std::function<seed_runner()>& make,
-                      const std::function<void(const report&)>& tell, const std::function<void()>& idle) {
+void run_on_processes(const division& d, const std::function<seed_runner()>& make, const seed_listener& tell,
+                      const std::function<void()>& idle) {
   workers(d, make, tell).run(idle);
 }
 

@@ -18,11 +18,12 @@ struct division {
 
 /// What one seed did, as a report of one.
 using seed_runner = std::function<report(std::uint64_t)>;
+using seed_listener = std::function<void(std::uint64_t seed, const report&)>;
 
 /// `make` is called once in each process. `tell` is called in this one, for each seed, in the order in which they end.
 /// `idle` is called at least twice in a second.
 /// Throws std::runtime_error if a process cannot be started, or dies without a seed.
-void run_on_processes(const division&, const std::function<seed_runner()>& make,
-                      const std::function<void(const report&)>& tell, const std::function<void()>& idle);
+void run_on_processes(const division&, const std::function<seed_runner()>& make, const seed_listener& tell,
+                      const std::function<void()>& idle);
 
 }  // namespace troupe::sim

@@ -21,14 +21,6 @@ bool serves_without(ensemble& nodes, node_id bad) {
 
 }  // namespace
 
-/// Seeds are left out in which the other disks or the links are slow too, or in which leaders change for other reasons.
-bool bad_disk_check::suits_seed() const {
-  const auto& set = world_.set;
-  const options usual;
-  return set.slow_sync_us == 0 && set.slow_us == 0 && set.max_counter == usual.max_counter &&
-         set.answer_timeout_ms == usual.answer_timeout_ms && set.sync_timeout_ms == usual.sync_timeout_ms;
-}
-
 void bad_disk_check::check_stall(node& leader) {
   const auto stall_ms = world_.set.sync_timeout_ms * 3 / 4;
   nodes_.stall(leader.id, stall_ms);

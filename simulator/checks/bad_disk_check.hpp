@@ -9,7 +9,6 @@ namespace troupe::sim {
 class bad_disk_check : last_phase {
  public:
   using last_phase::last_phase;
-  bool suits_seed() const;
   void run();
 
  private:

@@ -10,14 +10,6 @@ namespace {
 constexpr auto clone_prefix = "clone-";
 }
 
-bool clone_check::suits_seed() const {
-  const auto is_fit = [&](const zab::member& one) {
-    const auto& n = nodes_.at(one.id);
-    return n.up && !n.damaged && n.processor->database().level() == known_level && others_are_quorum(one.id);
-  };
-  return world_.set.small_memory == 0 && std::ranges::all_of(nodes_.membership().members, is_fit);
-}
-
 void clone_check::run() {
   if (!wait_until_healthy()) return;
   members_ = running_members();

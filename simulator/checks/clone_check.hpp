@@ -12,7 +12,6 @@ class clone_check : last_phase {
  public:
   using last_phase::last_phase;
 
-  bool suits_seed() const;
   void run();
 
  private:

@@ -145,10 +145,10 @@ void gray_failure_check::check_stalled_checkpoint() {
     world_.breach("remedies_work", "a repaired checkpoint volume is still reported");
 }
 
-/// Nodes are restarted here, so seeds with stale configuration files or unnoticed corruption are left out.
+/// Nodes are restarted here, so seeds with unnoticed corruption are left out.
 void gray_failure_check::run() {
   const auto is_unfit = [&](node_id id) { return nodes_.at(id).damaged || nodes_.at(id).release != known_level; };
-  if (world_.set.operate != 0 || std::ranges::any_of(nodes_.ids(), is_unfit)) return;
+  if (std::ranges::any_of(nodes_.ids(), is_unfit)) return;
   if (!wait_until_healthy() || running_members().size() < 3) return;
   if (chance_.one_in(8)) return check_stalled_checkpoint();
   break_ensemble();

@@ -6,6 +6,13 @@
 
 namespace troupe::sim {
 
+bool last_phase::has_redundancy() const {
+  return std::ranges::all_of(nodes_.membership().members, [&](const zab::member& one) {
+    const auto& n = nodes_.at(one.id);
+    return n.up && !n.damaged && n.processor->database().level() == known_level && others_are_quorum(one.id);
+  });
+}
+
 bool last_phase::others_are_quorum(node_id leader) const {
   std::vector<node_id> others;
   for (const auto id : nodes_.ids())

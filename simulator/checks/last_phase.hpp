@@ -16,6 +16,9 @@ class last_phase {
   last_phase(world& w, ensemble& nodes, std::function<void()> step)
       : world_(w), nodes_(nodes), step_(std::move(step)) {}
 
+  /// Every member runs intact at the current feature level, and the others are a quorum without it.
+  bool has_redundancy() const;
+
  protected:
   bool others_are_quorum(node_id leader) const;
   bool wait_for(const std::function<bool()>& condition, std::int64_t limit_ms);

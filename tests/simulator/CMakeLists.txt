@@ -34,8 +34,8 @@ set_tests_properties(sim/first_seeds sim/seeds sim/more_seeds PROPERTIES RUN_SER
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS failed_seeds.txt)
 file(STRINGS failed_seeds.txt lines REGEX "^[0-9]")
 foreach(line IN LISTS lines)
-  if(line MATCHES "^([0-9]+)")  # not what follows a semicolon in a line
-    add_test(NAME sim/seed/${CMAKE_MATCH_1} COMMAND troupe-simulate --seed ${CMAKE_MATCH_1})
+  if(line MATCHES "^([0-9]+) +([^ ]+)")  # not what follows a semicolon in a line
+    add_test(NAME sim/seed/${CMAKE_MATCH_1} COMMAND troupe-simulate --seed ${CMAKE_MATCH_1} --scenario ${CMAKE_MATCH_2})
     set_tests_properties(sim/seed/${CMAKE_MATCH_1} PROPERTIES LABELS simulation TIMEOUT 300)
   endif()
 endforeach()

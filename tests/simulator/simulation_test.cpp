@@ -52,6 +52,38 @@ TEST_CASE("different seeds take different ways") {
   CHECK(a.trace_hash != b.trace_hash);
 }
 
+TEST_CASE("seeds draw each scenario by its weight") {
+  std::map<std::string, unsigned> drawn;
+  for (std::uint64_t seed = 1; seed <= 50'000; ++seed) ++drawn[draw_scenario(seed, "").name()];
+  for (const auto& one : scenarios()) CHECK(drawn[one.name()] == doctest::Approx(500 * one.weight).epsilon(0.15));
+}
+
+TEST_CASE("a campaign runs only the scenarios and the kind of fault that it selects") {
+  const auto names_in = [](const std::string& selection, const std::string& kind) {
+    campaign c;
+    c.last = 200;
+    c.scenario = selection;
+    c.only = kind;
+    std::set<std::string> names;
+    run(c, [&](stage&, const options& o) {
+      names.insert(o.scenario.name());
+      return outcome{};
+    });
+    return std::vector(names.begin(), names.end());
+  };
+  using names = std::vector<std::string>;
+  CHECK(names_in("commands+clones", "") == names{"commands+clones"});
+  CHECK(names_in("careless", "") == names{"commands+careless", "faults+careless"});
+  CHECK(names_in("remedies", "operator") == names{"procedures+remedies"});
+  CHECK(names_in("commands", "operator").empty());
+  CHECK_THROWS_AS(names_in("care", ""), std::invalid_argument);
+}
+
+TEST_CASE("a seed with the name of its scenario is the same run") {
+  const auto drawn = random_options(7);
+  CHECK(run(the_stage(), drawn).trace_hash == run(the_stage(), random_options(7, drawn.scenario.name())).trace_hash);
+}
+
 TEST_CASE("a kind of fault that does not happen in a seed changes nothing in it") {
   // By the name that is counted when it happens. With so small a rate most are drawn at each step and never happen.
   const std::pair<int options::*, const char*> kinds[] = {{&options::break_link, "link broken"},
@@ -60,7 +92,7 @@ TEST_CASE("a kind of fault that does not happen in a seed changes nothing in it"
                                                           {&options::wall_jump, "wall clock jump"},
                                                           {&options::stall, "disk stalled"},
                                                           {&options::move_client, "client moved"}};
-  auto without = random_options(4);
+  auto without = random_options(4, "faults+none");
   for (auto& [kind, name] : kinds) without.*kind = 0;
   const auto expected = run(the_stage(), without);
   int compared = 0;
@@ -78,7 +110,7 @@ TEST_CASE("a kind of fault that does not happen in a seed changes nothing in it"
 }
 
 TEST_CASE("every kind of fault can be switched off by its name, and no other name is one") {
-  options o = random_options(5);
+  options o = random_options(5, "faults+none");
   for (auto& kind : all_fault_kinds()) switch_off(o, kind);
   CHECK(fault_kinds(o).empty());
   CHECK_THROWS_AS(switch_off(o, "earthquake"), std::invalid_argument);
@@ -195,7 +227,7 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "clone kept out of the repository",
                                 "moment restored"};
   campaign c;
-  for (c.first = 1; c.first <= 400 && !not_yet.empty(); c.first += 50) {
+  for (c.first = 1; c.first <= 1000 && !not_yet.empty(); c.first += 50) {
     c.last = c.first + 49;
     auto r = run(c);
     CHECK(r.findings.empty());
@@ -229,11 +261,10 @@ TEST_CASE("the operator completes every procedure in some seed, and gives up hal
                                 "stray gave way",
                                 "recovered with a loss"};
   campaign c;
-  c.only = "operator";
-  for (c.first = 1; c.first <= 1500 && !not_yet.empty(); c.first += 100) {
-    c.last = c.first + 99;
+  c.scenario = "procedures+none";
+  for (c.first = 1; c.first <= 500 && !not_yet.empty(); c.first += 10) {
+    c.last = c.first + 9;
     auto r = run(c);
-    CHECK(r.seeds < 50);
     CHECK(r.findings.empty());
     std::erase_if(not_yet, [&](auto& what) { return r.counts[what] > 0; });
   }
@@ -247,6 +278,7 @@ TEST_CASE("every remedy that the simulated operator can follow repairs a fault i
                                 "upgrade node",    "promote observer",  "add voter",
                                 "equalize votes",  "repair repository"};
   campaign c;
+  c.scenario = "remedies";
   for (c.first = 1; c.first <= 600 && !not_yet.empty(); c.first += 25) {
     c.last = c.first + 24;
     auto r = run(c);
@@ -259,7 +291,7 @@ TEST_CASE("every remedy that the simulated operator can follow repairs a fault i
 TEST_CASE("a node whose own log fills its disk trims it or refuses writes, and never runs out of room") {
   std::uint64_t low = 0, refused = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-    auto o = random_options(seed);
+    auto o = random_options(seed, "faults+none");
     for (auto& kind : all_fault_kinds()) switch_off(o, kind);
     o.small_disk = 120 + static_cast<int>(seed) * 5;
     auto r = run(the_stage(), o);
@@ -314,6 +346,7 @@ TEST_CASE("a seed that ends its process, or hangs, is a finding, and the other s
 TEST_CASE("a seed that goes two ways is a finding, and its replay runs it twice") {
   campaign c;
   c.first = c.last = 4, c.twice = true;
+  c.scenario = "way-back";
   int n = 0;
   auto r = run(c, [&](stage&, const options&) {
     outcome out;
@@ -324,7 +357,7 @@ TEST_CASE("a seed that goes two ways is a finding, and its replay runs it twice"
   CHECK(r.findings[0].check == same_trace_check);
   std::ostringstream said;
   explain(said, c, r.findings[0]);
-  CHECK(said.str().find("replay: troupe simulate --seed 4 --twice") != std::string::npos);
+  CHECK(said.str().find("replay: troupe simulate --seed 4 --scenario faults+way-back --twice") != std::string::npos);
 }
 
 TEST_CASE("seeds are read as a number or as two, and nothing else") {
@@ -350,10 +383,8 @@ TEST_CASE("a persistent watch loses nothing while nodes fail and its client goes
   std::uint64_t told = 0;
   std::uint64_t returns = 0;
   for (std::uint64_t seed = 1; seed <= 75; ++seed) {
-    auto o = random_options(seed);
+    auto o = random_options(seed, "faults+none");
     o.watchers = 2;
-    switch_off(o, "operator");  // no watch outlives a recovery
-    switch_off(o, "recovery");
     auto r = run(the_stage(), o);
     CAPTURE(seed);
     CHECK_MESSAGE(r.good, r.what);
@@ -368,7 +399,7 @@ TEST_CASE("the judge sees a wrong answer to each of the rare operations, and orp
   namespace history = troupe::history;
   using troupe::zk::err;
   using troupe::zk::op;
-  auto o = random_options(1);
+  auto o = random_options(1, "faults+none");
   for (auto& kind : all_fault_kinds()) switch_off(o, kind);
   o.rare_operations = true;
   o.closing_bytes = 1;
@@ -416,7 +447,7 @@ TEST_CASE("the judge sees a wrong answer to each of the rare operations, and orp
 TEST_CASE("the judge sees a wrong answer to a login, under a quota, and of a node without a quorum") {
   namespace history = troupe::history;
   using troupe::zk::err;
-  auto o = random_options(1);
+  auto o = random_options(1, "faults+none");
   for (auto& kind : all_fault_kinds()) switch_off(o, kind);
   o.voters = 3;
   o.clients = 6;
@@ -476,7 +507,7 @@ TEST_CASE("on the way back to ZooKeeper never do both sides accept writes, whate
     o.observers = seed % 5 == 0 ? 1 : 0;
     o.faults_ms = 300;
     o.super_user = true;
-    o.way_back = true;
+    o.scenario.last = ending::way_back;
     const auto got = run(the_stage(), o);
     CAPTURE(seed);
     CAPTURE(got.what);

@@ -28,10 +28,12 @@ void list_checks() {
   for (auto& r : history::rules()) std::cout << "  " << r.name << "\n      " << r.sentence << "\n";
   std::cout << "Kinds of faults:\n ";
   for (auto& k : sim::all_fault_kinds()) std::cout << " " << k;
-  std::cout << "\n";
+  std::cout << "\nScenarios, with their weights:\n";
+  for (const auto& one : sim::scenarios()) std::cout << "  " << one.name() << " " << one.weight << "\n";
 }
 
 void require_known(const simulate_options& o) {
+  sim::draw_scenario(1, o.scenario);  // An unknown name throws here, and not in each worker process.
   auto& kinds = sim::all_fault_kinds();
   for (auto& k : o.without)
     if (std::find(kinds.begin(), kinds.end(), k) == kinds.end())
@@ -64,6 +66,7 @@ int simulate_command(const simulate_options& o) {
   c.minutes = o.minutes;
   c.without = o.without;
   c.only = o.only;
+  c.scenario = o.scenario;
   c.disabled.insert(o.disable.begin(), o.disable.end());
   c.twice = o.twice;
   c.trace = o.trace;

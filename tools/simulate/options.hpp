@@ -12,7 +12,7 @@ struct simulate_options {
   int jobs = 1;                   ///< processes
   double minutes = 0;             ///< 0: until all seeds are done
   std::vector<std::string> without, disable;
-  std::string only;
+  std::string only, scenario;
   bool twice = false, trace = false, list = false;
 };
 
@@ -26,6 +26,8 @@ inline void add_simulate_options(CLI::App& command, simulate_options& options) {
       ->excludes(one_seed);
   command.add_option("--jobs", options.jobs, "number of worker processes (default: 1)")->type_name("N");
   command.add_option("--minutes", options.minutes, "starts no new seed after this many minutes")->type_name("M");
+  command.add_option("--scenario", options.scenario, "runs only this scenario, or those with this phase")
+      ->type_name("NAME");
   command.add_option("--without", options.without, "disables a kind of fault; repeatable")
       ->type_name("KIND")
       ->allow_extra_args(false);
@@ -35,7 +37,7 @@ inline void add_simulate_options(CLI::App& command, simulate_options& options) {
       ->allow_extra_args(false);
   command.add_flag("--twice", options.twice, "runs each seed twice and compares the traces");
   command.add_flag("--trace", options.trace, "prints a trace of events to standard error");
-  command.add_flag("--list", options.list, "lists the invariants, the rules and the kinds of faults");
+  command.add_flag("--list", options.list, "lists the invariants, the rules, the kinds of faults and the scenarios");
 }
 
 }  // namespace troupe::tools
