@@ -1,50 +1,68 @@
 #pragma once
-/// Runs seeds of the simulator with a bug planted, until one of them fails.
+/// Looks for planted bugs with the simulator, on several processes.
 
+#include <chrono>
 #include <cstdint>
-#include <functional>
+#include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
-#include "simulator/stage.hpp"
+#include "simulator/campaign.hpp"
 #include "tests/bugs/planted_bug.hpp"
 
 namespace troupe::bugs {
 
 struct search {
   planted_bug bug = planted_bug::none;
-  std::uint64_t from = 1, limit = 1000;      ///< seeds from .. from + limit - 1
-  std::function<bool(std::uint64_t)> skips;  ///< may be empty
-  bool trace = false;                        ///< to stderr, step by step
-  std::set<std::string> disabled;            ///< checks of the simulator, and rules of the history without their prefix
+  std::string scenario;              ///< the selection of sim::draw_scenario
+  std::uint64_t recorded_seed = 0;   ///< is tried first; 0: none
+  std::uint64_t limit = 0;           ///< so many seeds follow
+  std::filesystem::path file;        ///< in `planted/` of the sources, not of their copy
+  std::set<std::string> disabled{};  ///< checks of the simulator, and rules of the history without their prefix
+
+  std::uint64_t tried = 0;  ///< of `limit`
+  std::optional<sim::finding> found{};
+
+  std::string name() const { return file.stem(); }
 };
 
-struct finding {
-  std::uint64_t seeds = 0;  ///< that were run; the last of them failed, if any
-  std::uint64_t seed = 0;   ///< the one that failed; 0: none did
-  std::string check, what;
-  double seconds = 0;
-  bool found() const { return seed != 0; }
+struct bank_settings {
+  std::uint64_t from = 1;  ///< the first seed of a search
+  int jobs = 1;
+  std::chrono::steady_clock::time_point until;  ///< no round of a search begins after this
+  bool trace = false;                           ///< of the runs with a bug, to stderr
 };
 
-finding look_for(sim::stage&, const search&);
-
-/// What each seed does without a bug. A seed runs at most once, when it is first asked for. A failure is printed.
-class control_runs {
+class bank {
  public:
-  explicit control_runs(sim::stage& stage) : stage_(stage) {}
+  using listener = std::function<void(const search&)>;
 
-  /// False if the seed fails without a bug, or reaches no plant of the bug and so runs the same with it.
-  bool can_find(planted_bug, std::uint64_t seed);
+  explicit bank(const bank_settings& settings) : settings_(settings) {}
 
-  std::size_t count() const { return reached_.size(); }
-  std::size_t failures() const { return failures_; }
+  /// A seed finds a bug if it fails with the bug and passes without it. The searches advance together in rounds, so a lost
+  /// bug takes no time from the others.
+  void look_for(std::vector<search>&, const listener& on_found);
+
+  /// Seeds that have failed without any bug. Each was printed.
+  std::size_t failed_controls() const;
 
  private:
-  sim::stage& stage_;
-  std::map<std::uint64_t, std::set<planted_bug>> reached_;
-  std::size_t failures_ = 0;
+  using run_id = std::pair<std::string, std::uint64_t>;  ///< scenario and seed
+  struct attempt {
+    run_id id;
+    search* of = nullptr;  ///< null: a control run, without a bug
+  };
+
+  void run_round(std::vector<attempt>, const listener& on_found);
+  void run_controls(const std::set<run_id>&);
+  std::vector<sim::report> run_all(const std::vector<attempt>&) const;
+
+  bank_settings settings_;
+  std::map<run_id, sim::report> controls_;  ///< their counts name the bugs whose plants were reached
 };
 
 }  // namespace troupe::bugs

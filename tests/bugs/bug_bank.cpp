@@ -1,157 +1,131 @@
-/// Looks for every planted bug with the simulator, and says in how many seeds it was found.
-///
-///   bug_bank [--bug NAME]... [--from SEED] [--limit SEEDS] [--matrix] [--check] [--skip-bad] [--clean]
-///     [--trace]
-///
-/// --check demands that each is found within its own limit, and that the same seeds pass without it. --matrix looks for
-/// each again with the check that found it switched off. --skip-bad leaves out seeds that fail without any bug;
-/// --clean runs the seeds without a bug, and says which fail. --trace tells each step on stderr.
+/// Looks for every planted bug with the simulator. Exit code 1: a bug was missed, or a seed fails without any bug.
 
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
+#include <fstream>
+#include <iostream>
 #include <stdexcept>
-#include <string>
-#include <vector>
+#include <thread>
 
 #include "tests/bugs/bank.hpp"
 
-using namespace troupe;
+namespace troupe::bugs {
 
 namespace {
 
 struct arguments {
-  std::vector<planted_bug_info> bugs;
-  std::uint64_t limit = 1000;
-  std::uint64_t from = 1;
-  bool matrix = false, check = false, skip_bad = false, clean = false, trace = false;
+  bank_settings settings{.jobs = static_cast<int>(std::max(1U, std::thread::hardware_concurrency())), .until = {}};
+  std::vector<std::string> bugs;
+  std::string scenario;
+  std::optional<std::uint64_t> limit;
+  unsigned minutes = 10;
+  bool records = false;
+  bool matrix = false;
 };
 
-planted_bug_info named(std::string_view name) {
-  for (auto& b : planted_bugs)
-    if (b.name == name) return b;
-  throw std::invalid_argument("no planted bug has the name " + std::string(name));
+void add_options(CLI::App& command, arguments& to) {
+  command.add_flag("--check")->description("tries each bug's recorded seed, and searches if that passes (the default)");
+  command.add_flag("--record", to.records, "writes the scenario and the seed that found a bug into the bug's file");
+  command.add_flag("--matrix", to.matrix, "looks twice more for each bug, without the checks that have found it");
+  command.add_option("--bug", to.bugs, "looks only for these bugs");
+  command.add_option("--scenario", to.scenario, "searches in this scenario instead of the bug's own; `any`: in all");
+  command.add_option("--from", to.settings.from, "first seed of a search (default: 1)")->check(CLI::PositiveNumber);
+  command.add_option("--limit", to.limit, "number of seeds of a search (default: the bug's own)");
+  command.add_option("--minutes", to.minutes, "ends the searches after this time (default: 10)");
+  command.add_option("--jobs", to.settings.jobs, "number of processes (default: all CPUs)")->check(CLI::Range(1, 1024));
+  command.add_flag("--trace", to.settings.trace, "prints each step of the runs with a bug to standard error");
 }
 
-arguments read(int argc, char** argv) {
-  arguments a;
-  for (int i = 1; i < argc; ++i) {
-    std::string_view option = argv[i];
-    auto value = [&] {
-      if (++i == argc) throw std::invalid_argument(std::string(option) + " wants a value");
-      return argv[i];
-    };
-    if (option == "--bug")
-      a.bugs.push_back(named(value()));
-    else if (option == "--limit")
-      a.limit = std::strtoull(value(), nullptr, 10);
-    else if (option == "--from")
-      a.from = std::strtoull(value(), nullptr, 10);
-    else if (option == "--trace")
-      a.trace = true;
-    else if (option == "--clean")
-      a.clean = true;
-    else if (option == "--matrix")
-      a.matrix = true;
-    else if (option == "--check")
-      a.check = true;
-    else if (option == "--skip-bad")
-      a.skip_bad = true;
-    else
-      throw std::invalid_argument("unknown option " + std::string(option));
+std::vector<search> searches_of(const arguments& given) {
+  std::vector<search> all{
+#include "tests/bugs/searches.inc"
+  };
+  for (const auto& name : given.bugs)
+    if (std::ranges::count(all, name, &search::name) == 0)
+      throw std::invalid_argument("no planted bug has the name " + name);
+  if (!given.bugs.empty())
+    std::erase_if(all, [&](const search& one) { return std::ranges::count(given.bugs, one.name()) == 0; });
+  for (auto& one : all) {
+    one.limit = given.limit.value_or(one.limit);
+    if (!given.scenario.empty()) one.scenario = given.scenario == "any" ? "" : given.scenario;
+    sim::draw_scenario(1, one.scenario);  // An unknown name throws here, and not in each worker process.
   }
-  if (a.bugs.empty()) a.bugs.assign(std::begin(planted_bugs), std::end(planted_bugs));
-  return a;
+  return all;
 }
 
-std::string text(std::string_view s) { return std::string(s); }
+std::string scenario_found_in(const search& one) { return sim::draw_scenario(one.found->seed, one.scenario).name(); }
 
-/// The name by which a check is switched off: rules of the history have a prefix only in messages.
-std::string switch_of(const std::string& check) { return check.substr(check.find('/') + 1); }
-
-std::string first_line(const std::string& s) { return s.substr(0, std::min(s.find('\n'), std::size_t{150})); }
-
-void print(const planted_bug_info& b, const bugs::finding& f) {
-  if (f.found())
-    std::printf("| %s | `%s` | %llu | %.1f | %s |\n", text(b.name).c_str(), f.check.c_str(),
-                static_cast<unsigned long long>(f.seed), f.seconds, first_line(f.what).c_str());
-  else
-    std::printf("| %s | not found | %llu | %.1f | |\n", text(b.name).c_str(), static_cast<unsigned long long>(f.seeds),
-                f.seconds);
-  std::fflush(stdout);
+void print_row(const search& one) {
+  constexpr std::size_t width = 150;
+  const auto& [seed, check, what] = *one.found;
+  std::cout << fmt::format("| {} | `{}` | {} | {}{} | {} |", one.name(), check, scenario_found_in(one), seed,
+                           seed == one.recorded_seed ? "" : " (new)", what.substr(0, std::min(what.find('\n'), width)))
+            << std::endl;
 }
 
-/// Every check that the bug meets, one after the other, each switched off before the next search. That goes on where
-/// the former one ended, over `more` seeds: what passed with a check passes without it.
-void print_matrix(sim::stage& stage, bugs::search s, const planted_bug_info& b, std::uint64_t more) {
-  std::printf("| %s |", text(b.name).c_str());
-  for (int n = 0; n < 3; ++n) {
-    auto f = bugs::look_for(stage, s);
-    if (!f.found()) {
-      std::printf(" nobody in %llu |", static_cast<unsigned long long>(f.seeds));
-      break;
-    }
-    std::printf(" `%s` %llu |", f.check.c_str(), static_cast<unsigned long long>(f.seed));
-    std::fflush(stdout);
-    s.disabled.insert(switch_of(f.check));
-    s.from = f.seed, s.limit = more;
+void record_seed(const search& one) {
+  std::ifstream in(one.file);
+  std::string text;
+  for (std::string line; std::getline(in, line); text += line + '\n') {
+    if (line.starts_with("scenario = ")) line = fmt::format("scenario = \"{}\"", scenario_found_in(one));
+    if (line.starts_with("seed = ")) line = fmt::format("seed = {}", one.found->seed);
   }
-  std::printf("\n");
-  std::fflush(stdout);
+  if (!in.eof() || !(std::ofstream(one.file) << text << std::flush))
+    throw std::runtime_error("cannot rewrite " + one.file.string());
 }
 
-int run_clean(sim::stage& stage, const arguments& a) {
-  bugs::search s;
-  s.trace = a.trace;
-  int failed = 0;
-  for (s.from = a.from; s.from < a.from + a.limit;) {
-    s.limit = a.from + a.limit - s.from;
-    auto f = bugs::look_for(stage, s);
-    if (!f.found()) break;
-    std::printf("seed %llu: %s\n", static_cast<unsigned long long>(f.seed), f.what.c_str());
-    std::fflush(stdout);
-    ++failed, s.from = f.seed + 1;
+void look_with_other_checks(bank& runs, std::vector<search>& all) {
+  std::erase_if(all, [](const search& one) { return !one.found; });
+  for (auto& one : all) {
+    const auto found = *std::exchange(one.found, {});
+    one.disabled.insert(found.check.substr(found.check.find('/') + 1));
+    one.recorded_seed = found.seed;
+    one.tried = 0;
   }
-  std::printf("%d of %llu seeds fail without any bug\n", failed, static_cast<unsigned long long>(a.limit));
-  return failed ? 1 : 0;
+  std::cout << "\nWithout the checks above:\n";
+  runs.look_for(all, print_row);
 }
 
-int look(const arguments& a) {
-  sim::stage_system system;
-  sim::stage stage(system.system);
-  if (a.clean) return run_clean(stage, a);
-  bugs::search s;
-  s.from = a.from, s.trace = a.trace;
-  bugs::control_runs controls(stage);
-  if (a.check || a.skip_bad) s.skips = [&](std::uint64_t seed) { return !controls.can_find(s.bug, seed); };
-  std::printf(a.matrix ? "| bug | first, and the next ones when those before are switched off ||| \n|--|--|--|--|\n"
-                       : "| bug | found by | in seed | seconds | |\n|--|--|--|--|--|\n");
+int look(arguments given) {
+  auto all = searches_of(given);
+  given.settings.until = std::chrono::steady_clock::now() + std::chrono::minutes(given.minutes);
+  bank runs(given.settings);
+  std::cout << "| bug | found by | scenario | seed | |\n|--|--|--|--|--|" << std::endl;
+  runs.look_for(all, [&](const search& one) {
+    print_row(one);
+    if (given.records) record_seed(one);
+  });
   int missed = 0;
-  for (auto& b : a.bugs) {
-    s.bug = b.bug, s.from = a.from;
-    s.limit = a.check ? b.seeds : a.limit;
-    if (a.matrix) {
-      s.limit = std::max(a.limit, b.seeds), s.from = a.from;
-      print_matrix(stage, s, b, a.limit);
-      continue;
-    }
-    auto f = bugs::look_for(stage, s);
-    print(b, f);
-    if (!f.found()) ++missed;
+  for (const auto& one : all) {
+    if (one.found) continue;
+    ++missed;
+    std::cout << fmt::format("{} was not found in {} of {} seeds; go on with --bug {} --from {}\n", one.name(),
+                             one.tried, one.limit, one.name(), given.settings.from + one.tried);
   }
-  if (!a.check) return missed ? 1 : 0;
-  std::printf("%d bugs were missed; %zu of %zu seeds fail without any bug\n", missed, controls.failures(),
-              controls.count());
-  return missed || controls.failures() ? 1 : 0;
+  const auto has_moved = [](const search& one) { return one.found && one.found->seed != one.recorded_seed; };
+  if (!given.records && std::ranges::any_of(all, has_moved)) std::cout << "To keep the new seeds, add --record.\n";
+  for (int left = given.matrix ? 2 : 0; left > 0; --left) look_with_other_checks(runs, all);
+  std::cout << missed << " bugs were missed; " << runs.failed_controls() << " seeds fail without any bug\n";
+  return missed != 0 || runs.failed_controls() != 0 ? 1 : 0;
 }
 
 }  // namespace
 
-int main(int argc, char** argv) {
+}  // namespace troupe::bugs
+
+int main(int argc, char** argv) try {
+  CLI::App command("Looks for the bugs of tests/bugs/planted with the simulator.");
+  troupe::bugs::arguments given;
+  troupe::bugs::add_options(command, given);
   try {
-    return look(read(argc, argv));
-  } catch (const std::exception& e) {
-    std::fprintf(stderr, "bug_bank: %s\n", e.what());
-    return 2;
+    command.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return command.exit(error) == 0 ? 0 : 2;
   }
+  return troupe::bugs::look(given);
+} catch (const std::exception& error) {
+  std::cerr << "bug_bank: " << error.what() << "\n";
+  return 2;
 }

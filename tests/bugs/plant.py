@@ -51,14 +51,14 @@ def planted_sources():
     return {name: switch + text for name, text in sources.items()}, problems
 
 
-def list_of_bugs():
-    """For tests/bugs/planted_bug.hpp."""
-    lines = []
+def generated_lists():
+    """The names for planted_bug.hpp, and the rest for bug_bank.cpp. They are apart so that a new seed recompiles no planted source."""
+    names = searches = ""
     for bug in sorted(bugs.glob("*.toml")):
         what = tomllib.loads(bug.read_text())
-        texts = ['"%s"' % what[key].replace('"', '\\"') for key in ("wrong", "notices")]
-        lines.append("PLANTED_BUG(%s, %d, %s)\n" % (bug.stem, what["seeds"], ", ".join(texts)))
-    return "".join(lines)
+        names += "PLANTED_BUG(%s)\n" % bug.stem
+        searches += '{planted_bug::%s, "%s", %d, %d, R"(%s)"},\n' % (bug.stem, what["scenario"], what["seed"], what["seeds"], bug)
+    return {"tests/bugs/planted_bugs.inc": names, "tests/bugs/searches.inc": searches}
 
 
 def write(file, content):
@@ -69,9 +69,10 @@ def write(file, content):
     file.write_bytes(content)
 
 
-def copy(to, changed):
-    kept = {to / "tests/bugs/planted_bugs.inc"}
-    write(to / "tests/bugs/planted_bugs.inc", list_of_bugs().encode())
+def copy(to, changed, generated):
+    kept = {to / name for name in generated}
+    for name, text in generated.items():
+        write(to / name, text.encode())
     for top in root.iterdir():
         if top.name in left_out or top.name.startswith("."):
             continue
@@ -96,8 +97,9 @@ def main(arguments):
     if problems:
         sys.exit("\n\n".join(problems) + "\n\nThe source has changed where a bug is planted: say in the bug's file where "
                  "and how it goes wrong now (tests/bugs/README.md).")
+    generated = generated_lists()
     if arguments[0] == "copy":
-        copy(pathlib.Path(arguments[1]).resolve(), sources)
+        copy(pathlib.Path(arguments[1]).resolve(), sources, generated)
     else:
         print("%d bugs can be planted in %d files" % (len(list(bugs.glob("*.toml"))), len(sources)))
 

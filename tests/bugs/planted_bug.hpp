@@ -4,7 +4,6 @@
 
 #include <array>
 #include <atomic>
-#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
@@ -18,7 +17,7 @@ namespace troupe {
 
 enum class planted_bug {
   none,
-#define PLANTED_BUG(name, seeds, wrong, notices) name,
+#define PLANTED_BUG(name) name,
 #include "tests/bugs/planted_bugs.inc"
 #undef PLANTED_BUG
 };
@@ -26,12 +25,10 @@ enum class planted_bug {
 struct planted_bug_info {
   planted_bug bug;
   std::string_view name;
-  std::uint64_t seeds;  ///< of the simulator, in which it must be found
-  std::string_view wrong, notices;
 };
 
 inline constexpr planted_bug_info planted_bugs[] = {
-#define PLANTED_BUG(name, seeds, wrong, notices) {planted_bug::name, #name, seeds, wrong, notices},
+#define PLANTED_BUG(name) {planted_bug::name, #name},
 #include "tests/bugs/planted_bugs.inc"
 #undef PLANTED_BUG
 };
