@@ -98,12 +98,12 @@ configure() {
 # Compilers run about a tenth faster in a virtual machine if their heap has huge pages.
 with_huge_pages() { GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1} "$@"; }
 
-# build PRESET [TARGET...]
+# build PRESET [TARGET...]. In CI it reports the errors of all files.
 build() {
   local preset=$1
   shift
   configure "$preset"
-  with_huge_pages cmake --build --preset "$preset" ${1:+--target "$@"}
+  with_huge_pages cmake --build --preset "$preset" ${1:+--target "$@"} ${CI:+-- -k 0}
 }
 
 # The files of the repository that match the patterns, also new ones that git does not know yet.
@@ -119,11 +119,16 @@ step_name=
 step_began=0
 step_times=
 steps_ended=false
+some_step_failed=false
 
 # The last command of a script. After a signal, the exit code that the trap sees is that of the last finished command, often 0.
 end_steps() {
   local code=$?  # `set -e` lets a list pass that has failed to the left of &&
   steps_ended=true
+  if [ "$code" = 0 ] && "$some_step_failed"; then
+    end_step ""
+    code=1
+  fi
   return "$code"
 }
 
@@ -133,6 +138,20 @@ step() {
   step_began=$SECONDS
   trap 'print_steps $?' EXIT
   printf '\n== %s (%s)\n' "$1" "$(date +%H:%M:%S)"
+}
+
+# independent_step NAME COMMAND...: the command ends at its first error. The script then goes on, and fails at its end.
+independent_step() {
+  local code
+  step "$1"
+  # In a condition, bash would ignore `set -e`.
+  set +e
+  (set -e && "${@:2}")
+  code=$?
+  set -e
+  [ "$code" != 0 ] || return 0
+  end_step ": FAILED"
+  some_step_failed=true
 }
 
 minutes_and_seconds() { printf '%3d:%02d' $(($1 / 60)) $(($1 % 60)); }

@@ -18,9 +18,17 @@ class StepReport(unittest.TestCase):
             self.assertIn("in all: " + verdict, script.communicate()[0])
             self.assertEqual(script.returncode, code)
 
+    def test_every_failed_step_is_reported_and_the_others_run(self):
+        script = start("broken() { false; echo unreachable; }; "
+                       "independent_step two broken; independent_step three false; independent_step four echo reached")
+        report = script.communicate()[0]
+        self.assertNotIn("unreachable", report)
+        self.assertRegex(report, r"reached\n\n.* one\n.* two: FAILED\n.* three: FAILED\n.* four\n.* in all: FAILED\n$")
+        self.assertEqual(script.returncode, 1)
+
     def test_sigterm_is_reported_and_ends_the_processes_of_the_step(self):
-        script = start("sh -c 'sleep 120 & echo started; wait'")
-        self.assertEqual(script.stdout.readline(), "started\n")
+        script = start("independent_step one sh -c 'sleep 120 & echo started; wait'")
+        self.assertIn("started\n", script.stdout)
         script.terminate()
         report = script.communicate(timeout=60)[0]  # A surviving process would keep the pipe open.
         self.assertIn("one: INTERRUPTED", report)
