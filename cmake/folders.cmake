@@ -10,6 +10,8 @@ endfunction()
 set(troupe_cold_options)
 if(CMAKE_BUILD_TYPE STREQUAL Release)
   set(troupe_cold_options -Og $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)  # with so little analysis the warning is noise
+elseif(TROUPE_SANITIZE MATCHES address AND NOT TROUPE_FUZZ)
+  set(troupe_cold_options -O0)
 endif()
 
 # What the precompiled headers hold: only headers of the system, so that they stay valid after every edit and in every clone.
