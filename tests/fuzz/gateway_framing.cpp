@@ -8,11 +8,12 @@
 /// The input: one byte that says where the stream is split, then the stream.
 
 #include <cerrno>
+#include <limits>
 
 #include "actors/admin/four_letter_words.hpp"
 #include "actors/gateway/gateway.hpp"
-#include "actors/gateway/keeper_framing.hpp"
 #include "schema/jute.hpp"
+#include "schema/zookeeper.hpp"
 #include "tests/actors/turned_fixture.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
@@ -21,30 +22,102 @@ namespace {
 using namespace troupe;
 
 constexpr std::size_t max_first_frame = 48, max_frame = 600;
+constexpr std::size_t max_tracing_context = 4'096;
 constexpr int pieces = 12;
 
-/// What the stream means.
+/// What the stream means. It is read here without the gateway's code.
 struct meaning {
-  std::vector<std::string> frames;
-  bool word = false, refused = false;
-  bool is_keeper = false;  ///< the handshake asks for one of ClickHouse's framings
+  std::vector<std::string> frames;  ///< in ZooKeeper's form
+  std::string replies;              ///< in the client's form, if each frame is answered with itself
+  bool word = false;
+  bool refused = false;
+  // ClickHouse's extensions, as its handshake asks for them.
+  bool has_long_xids = false;
+  bool has_tracing = false;
+  bool has_invalid_xid = false;  ///< The protocol defines no reply to it, so `replies` ends before it.
 };
+
+/// Takes the first frame off the stream, which has at least `size` bytes. False if it is incomplete or refused.
+bool read_handshake(std::string_view& stream, std::size_t size, meaning& out) {
+  const auto version = jute::reader(stream.substr(0, size)).i32();
+  std::string frame(stream.substr(0, size));
+  std::string reply = frame;
+  if (version >= 10 && version <= 12) {
+    // Flags follow the version, and the length does not count them: for long xids in 12, then for compression.
+    const auto flags = static_cast<std::size_t>(version - 10);
+    if (stream.size() < size + flags) return false;
+    out.refused = version == 10 || stream[3 + flags] != 0;
+    if (out.refused) return false;
+    out.has_long_xids = version == 11 || stream[4] != 0;
+    out.has_tracing = version == 12;
+    size += flags;
+    reply = std::string(stream.substr(0, size)).erase(4, flags);
+    frame = std::string(4, '\0') + reply.substr(4);
+  }
+  out.frames.push_back(frame);
+  jute::writer(out.replies).buffer(reply);
+  stream.remove_prefix(size);
+  return true;
+}
+
+/// Takes a byte 0 off the stream, or another byte and four lines.
+bool read_tracing_context(std::string_view& stream, meaning& out) {
+  int lines = stream.starts_with('\0') ? 4 : 0;
+  for (std::size_t at = 0; at < std::min(stream.size(), max_tracing_context); ++at) {
+    if (at > 0 && stream[at] == '\n') ++lines;
+    if (lines < 4) continue;
+    stream.remove_prefix(at + 1);
+    return true;
+  }
+  out.refused = stream.size() >= max_tracing_context;
+  return false;
+}
+
+bool read_request(std::string_view& stream, std::size_t size, meaning& out) {
+  std::string frame(stream.substr(0, size));
+  std::string reply = frame;
+  stream.remove_prefix(size);
+  if (out.has_tracing && !read_tracing_context(stream, out)) return false;
+  if (out.has_long_xids) {
+    out.refused = size < 12;
+    if (out.refused) return false;
+    jute::reader header(reply);
+    const auto xid = header.i64();
+    const bool is_ping = header.i32() == static_cast<std::int32_t>(zk::op::ping);
+    frame.erase(0, 4);
+    if (xid >= 0) frame[0] &= 0x7f;
+    // A client's own xids come back in full. Reserved xids are negative 32-bit numbers, and every ping has one.
+    const bool is_reserved = xid < 0 && xid >= std::numeric_limits<std::int32_t>::min();
+    if (!is_reserved && (xid < 0 || is_ping)) out.has_invalid_xid = true;
+  } else if (out.has_tracing && size < 4) {
+    out.has_invalid_xid = true;
+  }
+  out.frames.push_back(frame);
+  if (!out.has_invalid_xid) jute::writer(out.replies).buffer(reply);
+  return true;
+}
+
 meaning read(std::string_view stream) {
   meaning out;
   while (stream.size() >= 4) {
-    bool fresh = out.frames.empty();
+    const bool is_first = out.frames.empty();
     const bool waits_for_argument = stream.starts_with("stmk") && stream.size() < 12;
-    if (fresh && waits_for_argument) break;
-    if (fresh && admin::find_word(stream.substr(0, 4))) return out.word = true, out;
-    auto size = static_cast<std::uint32_t>(jute::reader(stream).i32());
-    if (size > (fresh ? max_first_frame : max_frame)) return out.refused = true, out;
-    if (stream.size() - 4 < size) break;
-    out.is_keeper = fresh && gateway::keeper_framing::for_handshake(stream.substr(4, size)) != nullptr;
-    if (out.is_keeper) break;
-    out.frames.emplace_back(stream.substr(4, size));
-    stream.remove_prefix(4 + size);
+    if (is_first && waits_for_argument) break;
+    out.word = is_first && admin::find_word(stream.substr(0, 4));
+    if (out.word) break;
+    const auto size = static_cast<std::uint32_t>(jute::reader(stream).i32());
+    out.refused = size > (is_first ? max_first_frame : max_frame);
+    stream.remove_prefix(4);
+    if (out.refused || stream.size() < size) break;
+    if (!(is_first ? read_handshake(stream, size, out) : read_request(stream, size, out))) break;
   }
   return out;
+}
+
+std::size_t count_frames(std::string_view bytes) {
+  std::size_t count = 0;
+  for (jute::reader all(bytes); all.ok() && !all.at_end(); all.buffer()) ++count;
+  return count;
 }
 
 /// What the commit actor saw of the one connection that there is.
@@ -112,22 +185,15 @@ void fuzz_one(std::string_view bytes) {
     split = (split * 5 + 1) % 64;
   }
   s.settle();
-  std::string replies, got;
+  std::string got;
   bool open = testing::read_available(client.get(), got);
-  if (expected.is_keeper) {
-    // These frames are translated, and their lengths leave out some bytes. Still, each gets its reply.
-    std::size_t count = 0;
-    for (jute::reader all(got); all.ok() && !all.at_end(); all.buffer()) ++count;
-    FUZZ_CHECK(!open || count == s.seen.frames.size(), std::to_string(count) + " replies");
-    expected.frames = s.seen.frames;
-  } else if (expected.word) {
+  if (expected.word) {
     FUZZ_CHECK(!got.empty() && !open);
   } else if (expected.refused) {
     FUZZ_CHECK(!open);
   } else {
-    for (auto& f : expected.frames) jute::writer(replies).buffer(f);
-    FUZZ_CHECK(got == replies,
-               std::to_string(got.size()) + " bytes of replies, not the " + std::to_string(replies.size()));
+    FUZZ_CHECK(got.starts_with(expected.replies));
+    FUZZ_CHECK(count_frames(got) == expected.frames.size(), std::to_string(count_frames(got)) + " replies");
     FUZZ_CHECK(open);
   }
   FUZZ_CHECK(s.seen.frames == expected.frames,
