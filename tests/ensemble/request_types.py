@@ -14,6 +14,7 @@ import threading
 import unittest
 
 import harness
+import raw_client as raw
 from harness import wait_until
 from kazoo.exceptions import (BadArgumentsError, KazooException, MarshallingError, NoAuthError, NoNodeError,
                               OperationTimeoutError, SystemZookeeperError, UnimplementedError)
@@ -63,11 +64,14 @@ class Shipped(harness.EnsembleTest):
         client = self.client(self.ensemble.followers()[0])
         home = self.place(client)
         client.create(home + "/n", b"1")
-        seen = []
-        client.get(home + "/n", watch=seen.append)
-        call(client, "troupe.counter", path=home + "/n", add=1)
-        wait_until(lambda: seen, "the watch fires")
-        self.assertEqual(seen[0].type, "CHANGED")
+        body = raw.create_body("/zookeeper/call/troupe.counter", json.dumps({"path": home + "/n", "add": 1}))
+        for node in self.ensemble.nodes:
+            # kazoo delivers events and replies on different threads, which hides their order.
+            with raw.RawClient(self.ensemble.address(node)) as watcher:
+                watcher.connect()
+                self.assertEqual(watcher.request(raw.GET_DATA, raw.path_and_watch(home + "/n", watch=True))[0], 0)
+                self.assertEqual(watcher.request(raw.CREATE, body)[0], 0)
+                self.assertEqual(watcher.events, [(raw.CHANGED, home + "/n")])
 
     def test_create2_comes_with_a_stat_of_zeros(self):
         client = self.client()
