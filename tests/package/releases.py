@@ -11,7 +11,7 @@ import tempfile
 
 from building import SOURCE, actor_ports, cached, run
 
-RELEASES = ["f7e23ff", "abe60cf", "fd93213", "5d49a5d", "b38ac5e5"]
+RELEASES = ["f7e23ff", "abe60cf", "fd93213", "5d49a5d", "b38ac5e5", "3a2dfdaa"]
 PLUGINS = ["examples/request_type/bank.cpp", "examples/node_actor/tally.cpp", "tests/package/outside/plugin.cpp"]
 USERS_OF_PLUGINS = ["tests/package/outside/main.cpp", "examples/node_actor/ask_tally.cpp"]
 
