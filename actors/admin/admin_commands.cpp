@@ -54,6 +54,8 @@ json run_server_stats(const command_input& in) {
                  {"min_latency", min_latency_ms(clients)},
                  {"num_alive_client_connections", stats.connections.load()},
                  {"auth_failed_count", stats.auth_failures.load()},
+                 {"non_mtlsremote_conn_count", stats.plain_remote_connections.load()},
+                 {"non_mtlslocal_conn_count", stats.plain_local_connections.load()},
                  {"uptime", in.node.now_ms - stats.started_ms}};
   json answer = {{"version", version_text()},
                  {"read_only", stats.read_only.load()},

@@ -51,11 +51,12 @@ struct node_stats : commit_stats,
       connections_waiting;  ///< closed for the memory that they held; waiting for memory
   std::uint64_t requests_refused() const { return frames_refused + writes_refused; }
   relaxed<std::uint64_t> auth_failures, connect_requests, reconnects, handshake_timeouts;
-  relaxed<std::int64_t> leading_since_ms;  ///< monotonic
-  relaxed<std::uint64_t> looking_count;    ///< how often there was no leader
-  latency_summary without_leader;          ///< how long, each time
-  latency_summary until_leading;           ///< those of the times after which this node was the leader
-  relaxed<std::int64_t> trace_mask{306};   ///< only kept for those who ask for it: the log has levels
+  relaxed<std::uint64_t> plain_local_connections, plain_remote_connections;  ///< connect requests without TLS
+  relaxed<std::int64_t> leading_since_ms;                                    ///< monotonic
+  relaxed<std::uint64_t> looking_count;                                      ///< how often there was no leader
+  latency_summary without_leader;                                            ///< how long, each time
+  latency_summary until_leading;          ///< those of the times after which this node was the leader
+  relaxed<std::int64_t> trace_mask{306};  ///< only kept for those who ask for it: the log has levels
   // ---- I/O threads: of one turn of a loop
   recent_maximum longest_step_us, largest_step_work;
   // ---- TLS
@@ -78,6 +79,8 @@ struct node_stats : commit_stats,
   /// Four-letter word srst. What is of_clients, each I/O thread resets itself.
   void reset() {
     auth_failures = 0, connections_refused = 0, connections_dropped = 0;
+    plain_local_connections = 0;
+    plain_remote_connections = 0;
     proposal_count = 0;
     proposal_size.reset();
     longest_step_us.reset();

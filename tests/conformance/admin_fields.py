@@ -24,7 +24,7 @@ LEFT_OUT = {
     "zabstate/*_address/empty": "they are accessors of a Java class; a node has one peer address",
     "observers/*/established observers/*/*packets* observers/*/requests monitor/*learner_handler_* monitor/observer_* monitor/om_* "
     "monitor/inflight_*": "Troupe has no thread and queue for each learner, and no observer master",
-    "*/non_mtls* monitor/insecure_admin_count monitor/ensemble_auth_* monitor/outstanding_tls_handshake monitor/tls_handshake_exceeded "
+    "monitor/non_mtls* monitor/insecure_admin_count monitor/ensemble_auth_* monitor/outstanding_tls_handshake monitor/tls_handshake_exceeded "
     "monitor/watch_bytes monitor/cnxn_closed_* monitor/socket_closing_time monitor/quit_leading_*": "Troupe does not count these",
     "monitor/*proc* monitor/*session_queue* monitor/*_prep_time monitor/*_committed_time_ms monitor/outstanding_changes_* "
     "monitor/*throttle* monitor/connection_drop_probability monitor/connection_token_deficit monitor/large_requests_rejected "

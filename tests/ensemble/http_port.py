@@ -178,6 +178,8 @@ class HttpPort(harness.EnsembleTest):
         self.assertGreaterEqual(self.json("/commands/watch_summary")["num_total_watches"], 1)
         stats = self.json("/commands/stats")
         self.assertIn(stats["server_stats"]["server_state"], ("leader", "follower"))
+        self.assertGreater(stats["server_stats"]["non_mtlslocal_conn_count"], 0)
+        self.assertEqual(stats["server_stats"]["non_mtlsremote_conn_count"], 0)
         self.assertIsNone(stats["error"])
         self.assertEqual(self.json("/commands/configuration")["client_port"], self.ensemble.address(1)[1])
         self.assertEqual(sorted(self.json("/commands/voting_view")["current_config"]), ["1", "2", "3"])
