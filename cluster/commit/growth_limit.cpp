@@ -9,13 +9,25 @@ namespace troupe::commit {
 
 namespace {
 
+std::uint64_t cost_of_znode(std::string_view path, std::size_t data_bytes) {
+  const auto name_bytes = path.size() - (path.rfind('/') + 1);
+  return tree::znode_cost_bytes + name_bytes + data_bytes;
+}
+
+/// ACLs do not count, because other znodes may share them.
+std::uint64_t bytes_deleted_by(std::span<const change_draft> changes) {
+  std::uint64_t bytes = 0;
+  for (const auto& change : changes)
+    if (change.what == change_draft::kind::del) bytes += cost_of_znode(change.path, change.deleted_data_bytes);
+  return bytes;
+}
+
 /// Without a look at the tree: new data counts in full.
 std::uint64_t most_growth_of(const change_draft& change) {
   if (change.what == change_draft::kind::set_data) return change.data.size();
   if (change.what == change_draft::kind::set_acl) return tree::acl_cost_bytes(change.acl);
   if (change.what != change_draft::kind::create) return 0;
-  const auto name_bytes = change.path.size() - (change.path.rfind('/') + 1);
-  return tree::znode_cost_bytes + name_bytes + change.data.size() + tree::acl_cost_bytes(change.acl);
+  return cost_of_znode(change.path, change.data.size()) + tree::acl_cost_bytes(change.acl);
 }
 
 std::uint64_t most_growth_of(std::span<const change_draft> changes) {
@@ -51,7 +63,8 @@ void growth_limit::start(const tree::database& db) {
 
 bool growth_limit::admits(std::span<const change_draft> changes) const {
   const auto used = db_->memory_bytes() + reserved_bytes_;
-  if (used + most_growth_of(changes) <= limit_bytes_) return true;
+  const auto written = most_growth_of(changes);
+  if (used + written <= limit_bytes_ || written <= bytes_deleted_by(changes)) return true;
   const auto growth = growth_of(changes, *db_);
   return growth == 0 || used + growth <= limit_bytes_;
 }

@@ -20,7 +20,7 @@ class growth_limit {
   /// A leadership begins over this database, with nothing pending.
   void start(const tree::database&);
 
-  /// Changes that add nothing always fit. What a transaction deletes does not make room for what it adds.
+  /// Changes that add nothing always fit, and so do those that delete at least as much as they write.
   bool admits(std::span<const change_draft>) const;
   /// Why a transaction was not admitted, for the server log.
   std::string refusal() const;

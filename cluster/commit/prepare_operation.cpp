@@ -163,14 +163,13 @@ err prepare_delete(const operation& asked, const caller& who, overlay& pending, 
   if (!node.exists) return err::no_node;
   if (asked.version != -1 && asked.version != node.version) return err::bad_version;
   if (node.children != 0) return err::not_empty;
-  if (pending.enforces_quotas) {
-    auto bytes = static_cast<std::int64_t>(pending.data_of(asked.path, txn).size());
-    pending.count_for_quotas(asked.path, {-1, -bytes});
-  }
+  const auto data = pending.data_of(asked.path, txn);
+  if (pending.enforces_quotas) pending.count_for_quotas(asked.path, {-1, -std::ssize(data)});
   if (node.ephemeral_owner) pending.remove_ephemeral(node.ephemeral_owner, asked.path, node.acl);
   --pending.touch(parent_path).children;
   pending.touch(asked.path) = {};
   txn.changes.push_back({change_draft::kind::del, asked.op, asked.path, {}, {}, 0, 0, node.acl});
+  txn.changes.back().deleted_data_bytes = data.size();
   return err::ok;
 }
 

@@ -26,8 +26,9 @@ struct change_draft {
   session_id session = 0;  ///< create: ephemeral owner; open and close: the session
   std::int32_t number =
       0;  ///< create: parentCreates; set_data, set_acl: the new version; open: timeout; raise: the level
-  tree::acl_ref acl_before{};   ///< del, set_data: the znode's ACL before it
-  bool leaves_orphans = false;  ///< close
+  tree::acl_ref acl_before{};          ///< del, set_data: the znode's ACL before it
+  bool leaves_orphans = false;         ///< close
+  std::size_t deleted_data_bytes = 0;  ///< del, if a client asked for it
 };
 
 /// The level that the ensemble must have for this change to be written: the one place that decides it.

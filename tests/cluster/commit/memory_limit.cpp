@@ -49,6 +49,18 @@ TEST_CASE_FIXTURE(limited_memory, "past the limit, only what makes the tree larg
   CHECK(e.at(1).database().session_count() == 2);
 }
 
+TEST_CASE_FIXTURE(limited_memory, "past the limit, a multi may write as much as it deletes") {
+  e.at(1).on_tree_limit(0, 3);
+  const auto replace_by = [&](std::string_view data) {
+    c.send(op::multi, multi_body({{op::del, path_version("/a")}, {op::create, create_body("/a", data)}}));
+  };
+  // The last multi deletes what the one before it has left, although that is still pending.
+  for (const auto* data : {"123456", "12345", "1", "12"}) replace_by(data);
+  e.commit();
+  for (const auto expected : {err::system_error, err::ok, err::ok, err::system_error})
+    CHECK(c.take()->error() == expected);
+}
+
 TEST_CASE_FIXTURE(limited_memory, "a distinct ACL counts once, until its last znode is deleted") {
   const zk::acl_list acl{{zk::perm::all, {"world", "anyone"}}, {zk::perm::read, {"ip", "10.0.0.1"}}};
   const auto before = tree_bytes();
