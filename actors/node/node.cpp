@@ -304,7 +304,15 @@ class node_process {
   void add_reload_hooks(reloader& reload, const node_tls& tls) const {
     reload.add("the log level", set_log_level, {"log-level"});
     tls.add_hooks(reload);
-    reload.add("users and superusers", [this](const node_config& fresh) { all_.commit.send(accounts_of(fresh)); },
+    const auto send_accounts = [this, jaas_file = config_.sasl_users](const node_config& fresh) mutable {
+      // With a zoo.cfg, a JAAS file without the section means "no SASL". A file that is being rewritten looks the same.
+      if (source_.flags.is_zoo_cfg && !jaas_file.empty() && fresh.sasl_users.empty())
+        throw std::runtime_error(jaas_file.string() + " has no section " + fresh.sasl_section +
+                                 " any more; restore it and reload, or restart the node to turn SASL off");
+      all_.commit.send(accounts_of(fresh));
+      jaas_file = fresh.sasl_users;
+    };
+    reload.add("users and superusers", send_accounts,
                {"sasl-users", "sasl-section", "jaas-properties", "sasl-super-user", "sasl-super-users", "super-digest",
                 "x509-super-user"});
     const auto send_limits = [this](const node_config& fresh) {
