@@ -395,6 +395,7 @@ node_config ensemble::config_of(node_id id) const {
   c.read_only_mode = o.read_only_mode;
   c.super_digest = super_digest(o);
   if (o.sasl) c.sasl_users = sasl_users_file();
+  c.container_check_interval_ms = sweep_interval_ms;  // By default, an empty container would outlast the run.
   if (o.closing_bytes != 0) c.closing_bytes = o.closing_bytes;
   if (o.step_work != 0) c.step_work = o.step_work;
   c.write_window_bytes = o.write_window_bytes;

@@ -125,7 +125,7 @@ struct node_config {
   std::int64_t tick_ms{};
   std::int64_t min_session_timeout_ms{};
   std::int64_t max_session_timeout_ms{};
-  std::int64_t container_check_interval_ms{};
+  std::int64_t container_check_interval_ms{};  ///< 0: not set
   std::int64_t unused_container_timeout_ms{};
   std::int64_t init_timeout_ms{};
   std::int64_t sync_timeout_ms{};
@@ -219,6 +219,7 @@ struct node_config {
   // ---- derived
   bool alone() const { return members.size() < 2; }
   bool mirrors() const { return !mirror_servers.empty(); }
+  bool has_container_check_interval() const { return container_check_interval_ms != 0; }
   bool serves_actors() const { return actor_port != 0 || secure_actor_port != 0; }
   bool speaks_tls() const { return has_tls_for_clients() || http_tls; }
   bool has_metrics_port() const { return metrics_port != 0 || secure_metrics_port != 0; }

@@ -233,9 +233,12 @@ table<node_config> make_node_keys() {
        "Shortest session timeout that a client can negotiate."},
       {"max-session-timeout", &c::max_session_timeout_ms, duration{1, day_ms}, ticks{20},
        "Longest session timeout that a client can negotiate."},
-      {"container-check-interval", &c::container_check_interval_ms, duration{1, max_ttl_ms}, sweep_interval_ms,
+      key<c>{"container-check-interval", &c::container_check_interval_ms, duration{1, max_ttl_ms},
+       unset{"1s, but a container must have been empty for a minute"},
        "Interval at which the leader deletes emptied containers and znodes whose TTL has expired, up to 5,000 at a time. "
-       "ZooKeeper calls it `znode.container.checkIntervalMs`."},
+       "If it is set, a container goes at the first check that finds it empty. ZooKeeper calls it "
+       "`znode.container.checkIntervalMs`."}
+       .printed_if(&c::has_container_check_interval),
       {"unused-container-timeout", &c::unused_container_timeout_ms, duration{0, max_ttl_ms}, 0,
        "Time after its last change at which a container that never had a child is deleted. With 0 it is kept. ZooKeeper "
        "calls it `znode.container.maxNeverUsedIntervalMs`."},

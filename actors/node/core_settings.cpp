@@ -97,7 +97,10 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   s.min_session_timeout_ms = static_cast<std::int32_t>(c.min_session_timeout_ms);
   s.max_session_timeout_ms = static_cast<std::int32_t>(c.max_session_timeout_ms);
   s.max_request = static_cast<std::int32_t>(c.max_request_bytes);
-  s.container_check_interval_ms = c.container_check_interval_ms;
+  if (c.has_container_check_interval()) {
+    s.container_check_interval_ms = c.container_check_interval_ms;
+    s.empty_container_ms = 0;
+  }
   s.unused_container_timeout_ms = c.unused_container_timeout_ms;
   s.max_ephemeral_bytes = c.max_ephemeral_bytes;
   s.closing_bytes = c.closing_bytes;

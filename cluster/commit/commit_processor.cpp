@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "cluster/commit/pipeline/delayed_zxid.hpp"
 #include "cluster/commit/pipeline/failover.hpp"
 #include "cluster/commit/pipeline/look_ahead.hpp"
 #include "cluster/commit/pipeline/transaction_applier.hpp"
@@ -99,6 +100,7 @@ struct commit_processor::impl {
   change_publisher publisher{config, state, connections, subscriptions};
   transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
+  delayed_zxid emptied_by{config.empty_container_ms};
   std::size_t first_task = 0;  ///< of `resume`
 
   /// Leading: prepares the transactions that no client asks for.
@@ -257,9 +259,10 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.writes.on_tick();
   parts.refused.on_tick(fx);
   parts.proposals.on_tick();
+  parts.emptied_by.on_tick(parts.clock.uptime_ms(), parts.state.zxid());
   if (parts.service.leads()) {
     parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, parts.config.unused_container_timeout_ms,
-                         fx.proposals);
+                         parts.emptied_by.value(), fx.proposals);
     parts.preparer.delete_orphans(now_ms, fx.proposals);
   }
   parts.state.on_tick(fx.tree_sums);

@@ -88,6 +88,10 @@ struct settings {
   /// A learner forwards the questions for these.
   std::vector<std::string> leader_only_actors{};
   std::size_t max_refused_writes = 256;  ///< that wait for room (pipeline/refused_writes.hpp)
+  bool fails_refused_writes = false;     ///< every client gets SYSTEMERROR at once
+  /// A container is deleted only after it has been empty for so long. Listeners such as Dubbo's stop for good if their znode goes
+  /// while its only child restarts. ZooKeeper looks once a minute.
+  std::int64_t empty_container_ms = 60'000;
 };
 
 /// A tenant's rate or a lack of memory has begun or ceased to hold the requests of a connection.

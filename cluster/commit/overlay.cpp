@@ -66,8 +66,9 @@ std::vector<std::string> overlay::ephemerals_of(session_id id) const {
   return out;
 }
 
-std::vector<std::string> overlay::due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms) const {
-  auto paths = db_->due(now_ms, most, unused_timeout_ms);
+std::vector<std::string> overlay::due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms,
+                                      zxid_t emptied_by) const {
+  auto paths = db_->due(now_ms, most, unused_timeout_ms, emptied_by);
   std::erase_if(paths, [&](const std::string& path) { return nodes_.contains(path); });
   return paths;
 }

@@ -79,7 +79,8 @@ class overlay {
   std::vector<std::string> orphans_of(session_id, std::size_t most_bytes) const;
 
   /// Containers and znodes with a time to live that are to go, and of which nothing is pending.
-  std::vector<std::string> due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms) const;
+  std::vector<std::string> due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms,
+                               zxid_t emptied_by) const;
 
   /// What the deletes of its ephemerals will take in the transaction that ends the session. Bytes, rounded up.
   std::size_t ephemeral_bytes(session_id);

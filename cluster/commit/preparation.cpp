@@ -217,11 +217,11 @@ void preparation::drop(std::string path, zk::op why) {
 }
 
 void preparation::sweep(std::int64_t now_ms, std::int64_t interval_ms, std::int64_t unused_timeout_ms,
-                        std::vector<prepared>& out) {
+                        zxid_t emptied_by, std::vector<prepared>& out) {
   if (is_held_) return;
   if (std::abs(now_ms - last_sweep_ms_) < interval_ms) return;  // the wall clock may go back
   last_sweep_ms_ = now_ms;
-  auto due = pending_.due(now_ms, max_sweep, unused_timeout_ms);
+  auto due = pending_.due(now_ms, max_sweep, unused_timeout_ms, emptied_by);
   for (std::size_t next = 0; next < due.size() && may_add_pending();) {
     txn_.clear();
     pending_.begin();

@@ -102,7 +102,8 @@ class preparation {
   /// writes go between them, and so that a leader that fails has finished some.
   void expire_overdue(std::int64_t now_ms, std::vector<prepared>& out);
   /// Deletes containers and znodes with a time to live whose time has come, unless it did so within the interval.
-  void sweep(std::int64_t now_ms, std::int64_t interval_ms, std::int64_t unused_timeout_ms, std::vector<prepared>& out);
+  void sweep(std::int64_t now_ms, std::int64_t interval_ms, std::int64_t unused_timeout_ms, zxid_t emptied_by,
+             std::vector<prepared>& out);
   /// Deletes some ephemerals that have outlived their session. One such transaction is pending at a time, so that
   /// other writes go between them.
   void delete_orphans(std::int64_t now_ms, std::vector<prepared>& out);

@@ -147,7 +147,7 @@ void database::impl::relocate(const znode* from, znode* to, path_index::entry* e
     root = to;
   if (auto* kids = to->kids()) kids->self = to;
   if (to->dirty) dirty_entry(*to) = to;
-  if (to->has(znode::expires)) expiring.relocate(to);
+  if (to->has(znode::expires)) expiring.relocate(from, to);
   if (to->is_ephemeral()) {
     const auto owner = to->owner();
     owner.session->ephemerals[owner.slot] = to;
@@ -273,9 +273,10 @@ session_id database::owner_of(const znode& z) {
   return z.has(znode::expires) ? z.expiry().owner : 0;
 }
 
-std::vector<std::string> database::due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms) const {
+std::vector<std::string> database::due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms,
+                                       zxid_t emptied_by) const {
   std::vector<std::string> paths;
-  impl_->expiring.for_each_due(now_ms, unused_timeout_ms, [&](const znode& z) {
+  impl_->expiring.for_each_due(now_ms, unused_timeout_ms, emptied_by, [&](const znode& z) {
     paths.push_back(path_of(z));
     return paths.size() < most;
   });

@@ -123,10 +123,11 @@ class database {
   bool goes_by_itself(const znode&) const;
   /// As in records: its session, a mark of schema/expiring.hpp, or 0.
   static session_id owner_of(const znode&);
-  /// Paths of those that are to go: containers that have lost their last child, and what has no children and has
+  /// Paths of those that are to go: containers that have lost their last child by the zxid `emptied_by`, and what has no children and has
   /// outlived its time. At most `most`, in no order; costs what it finds.
   /// A container that never had a child is due `unused_timeout_ms` after its last change; with 0, never.
-  std::vector<std::string> due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms = 0) const;
+  std::vector<std::string> due(std::int64_t now_ms, std::size_t most, std::int64_t unused_timeout_ms = 0,
+                               zxid_t emptied_by = INT64_MAX) const;
 
   /// What clients limited, and what is there.
   const quotas& limited() const;

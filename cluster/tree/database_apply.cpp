@@ -102,8 +102,8 @@ void database::impl::remove(std::string_view path, zxid_t zxid, applied_change& 
 
   index.erase(at.hash, at.entry);
   parent->kids()->remove(z);
-  children_changed(*parent);
   parent->kids()->pzxid = zxid;
+  children_changed(*parent);
   mark(parent);
   unmark(z);
   if (z->has(znode::expires)) expiring.remove(z);

@@ -2,6 +2,7 @@
 /// The containers and the znodes with a time to live of a database, the next to go first: a binary heap of each kind, in which each
 /// znode knows its place. So a sweep costs what it finds, however many there are.
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <vector>
@@ -13,7 +14,7 @@ namespace troupe::tree {
 
 class expiry_queue {
  public:
-  std::size_t size() const { return containers_.size() + with_ttl_.size(); }
+  std::size_t size() const { return used_.size() + unused_.size() + with_ttl_.size(); }
   void clear() { *this = {}; }
 
   void add(znode*, session_id owner);
@@ -21,26 +22,27 @@ class expiry_queue {
   /// Its data were set, or a child came or went.
   void update(const znode*);
   /// The znode has another address now.
-  void relocate(znode* to) { heap_of(to->expiry().owner)[to->expiry().slot] = to; }
+  void relocate(const znode* from, znode* to) { heap_with(from, to->expiry().slot)[to->expiry().slot] = to; }
 
   /// Calls `f(const znode&)`, until it says false, for those that were due before `now_ms`. In no order.
   template <class F>
-  void for_each_due(std::int64_t now_ms, std::int64_t unused_timeout_ms, F f) const {
-    const auto changed_before_ms = unused_timeout_ms > 0 ? now_ms - unused_timeout_ms : at_once + 1;
-    if (for_each_before(containers_, changed_before_ms, f)) for_each_before(with_ttl_, now_ms, f);
+  void for_each_due(std::int64_t now_ms, std::int64_t unused_timeout_ms, zxid_t emptied_by, F f) const {
+    if (!for_each_up_to(used_, std::min(emptied_by, never - 1), f)) return;
+    if (unused_timeout_ms > 0 && !for_each_up_to(unused_, now_ms - unused_timeout_ms - 1, f)) return;
+    for_each_up_to(with_ttl_, now_ms - 1, f);
   }
 
  private:
   using znode_heap = std::vector<znode*>;
-  static constexpr auto at_once = std::numeric_limits<std::int64_t>::min();
+  static constexpr auto never = std::numeric_limits<std::int64_t>::max();
 
   template <class F>
-  static bool for_each_before(const znode_heap& heap, std::int64_t limit_ms, F& f) {
+  static bool for_each_up_to(const znode_heap& heap, std::int64_t limit, F& f) {
     std::vector<std::size_t> open{0};
     while (!open.empty()) {
       auto at = open.back();
       open.pop_back();
-      if (at >= heap.size() || due_ms(*heap[at]) >= limit_ms) continue;  // nor is anything below it
+      if (at >= heap.size() || rank_of(*heap[at]) > limit) continue;  // nor is anything below it
       if (!f(*heap[at])) return false;
       open.push_back(2 * at + 1);
       open.push_back(2 * at + 2);
@@ -48,13 +50,18 @@ class expiry_queue {
     return true;
   }
 
-  /// For an unused container this lacks the timeout, which is a setting of the leader and not part of the tree.
-  static std::int64_t due_ms(const znode&);
+  /// The order within a heap: a time, or for a used container the zxid that emptied it. How long a container stays after that is a
+  /// setting of the leader and not part of the tree.
+  static std::int64_t rank_of(const znode&);
   static void put(znode_heap&, std::size_t at, znode*);
   static void settle(znode_heap&, std::size_t at);
-  znode_heap& heap_of(session_id owner) { return is_ttl_owner(owner) ? with_ttl_ : containers_; }
+  /// The heap that the znode belongs in.
+  znode_heap& heap_for(const znode&);
+  /// The heap that has this address in this slot.
+  znode_heap& heap_with(const znode*, std::size_t slot);
 
-  znode_heap containers_;
+  znode_heap used_;  ///< containers that have had a child
+  znode_heap unused_;
   znode_heap with_ttl_;
 };
 

@@ -73,7 +73,8 @@ if(TARGET troupe)
 
   set(settings_actor_calls "plugins=[\"$<TARGET_FILE:bank>\", \"$<TARGET_FILE:plugin_faulty>\"]")
   # With an actor in each node that may be asked.
-  set(settings_actor_client "actors=[{name=\"audit\", type=\"troupe.change-feed\", file=\"audit.jsonl\"}]")
+  set(settings_actor_client "actors=[{name=\"audit\", type=\"troupe.change-feed\", file=\"audit.jsonl\"}]"
+    container-check-interval=100ms)
   set(settings_actor_sasl "sasl-users=\"${CMAKE_CURRENT_SOURCE_DIR}/actor_sasl.jaas\"" "enforce-auth-schemes=[\"sasl\"]")
   set(settings_actor_modes read-only-mode=true local-sessions=true)
   foreach(program actor_client actor_failover actor_calls actor_sasl actor_modes recipe_actors)

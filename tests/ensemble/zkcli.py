@@ -15,6 +15,8 @@ ZKCLI = "/usr/share/zookeeper/bin/zkCli.sh"
 
 @unittest.skipUnless(shutil.which("java") and os.path.exists(ZKCLI), "needs java and Debian's package zookeeper")
 class ZkCli(harness.EnsembleTest):
+    settings = {"container-check-interval": "1s"}
+
     def shell(self, *commands, node=None):
         """What the shell says to these lines. A JVM takes a second to start: one for many commands."""
         done = subprocess.run([ZKCLI, "-server", self.ensemble.host(node) if node else self.ensemble.connect],

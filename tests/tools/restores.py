@@ -27,6 +27,7 @@ class OneNode(harness.CommandTest):
         # Without a checkpoint after a gap, the next base backup would hold the whole log and fill the gap.
         settings = {"backup": '{to = "%s", %s}' % (self.store, self.policy), "snapshot-distance": 1} if self.policy else {}
         settings["super-digest"] = '"%s"' % make_digest_acl("super", "pass").id.id
+        settings["container-check-interval"] = "1s"
         self.node = harness.Ensemble(1, settings)
         self.addCleanup(self.node.close)
         self.data = pathlib.Path(self.node.data(1))

@@ -2,6 +2,7 @@
 import os
 import pathlib
 import re
+import signal
 import socket
 import ssl
 import subprocess
@@ -324,10 +325,27 @@ class Behaviour(ZooCfgTest):
 
     def test_an_unused_container_is_deleted_only_after_its_interval(self):
         for interval_ms, is_kept in (0, True), (3_600_000, True), (1, False):
-            self.standalone("", f"-Dznode.container.maxNeverUsedIntervalMs={interval_ms}")
+            self.standalone("", f"-Dznode.container.maxNeverUsedIntervalMs={interval_ms}", "-Dznode.container.checkIntervalMs=100")
             self.assertEqual(self.shell("create -c /unused; create -c /used; create /used/a; delete /used/a")[0], 0)
             client = self.client()
             harness.wait_until(lambda: not client.exists("/used") and bool(client.exists("/unused")) == is_kept, "the leader has swept")
+
+    def test_an_emptied_container_outlasts_a_check_unless_the_interval_is_set(self):
+        for lines, is_kept in ("", True), ("znode.container.checkIntervalMs=1000", False):
+            self.standalone(lines)
+            self.assertEqual(self.shell("create -c /used; create /used/a; delete /used/a; create -t 1 /brief")[0], 0)
+            client = self.client()
+            harness.wait_until(lambda: not client.exists("/brief"), "the leader has swept")
+            self.assertEqual(bool(client.exists("/used")), is_kept)
+
+    def test_a_reload_keeps_the_users_if_the_jaas_file_is_empty(self):
+        users = self.write('Server { x.DigestLoginModule required user_ann="pass"; };', "users.jaas")
+        node = self.standalone("", f"-Djava.security.auth.login.config={users}")
+        users.write_text("")
+        node.send_signal(signal.SIGHUP)
+        harness.wait_until(lambda: re.search("reload (failed|complete)", node.log.read_text()), "the end of the reload")
+        self.assertIn("users.jaas has no section Server any more", node.log.read_text())
+        self.assertEqual(self.shell("--sasl=ann:pass", "ls", "/")[0], 0)
 
     def test_the_metrics_port_redirects_commands_unless_they_are_off_or_restricted(self):
         for is_on, address, status in ("true", "127.0.0.1", 307), ("true", "127.0.0.2", 404), ("false", "127.0.0.1", 404):

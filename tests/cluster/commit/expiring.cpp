@@ -22,6 +22,13 @@ struct expiring_fixture {
     c.connect();
   }
   err code(op o, std::string_view body) { return c.call(o, body).error(); }
+  void pass_seconds(int count) {
+    for (int i = 0; i < count; ++i) e.tick(1'000);
+  }
+  void add_and_delete_child() {
+    CHECK(code(op::create, create_body("/c/child")) == err::ok);
+    CHECK(code(op::del, path_version("/c/child")) == err::ok);
+  }
   bool there(std::string_view path) {
     CHECK((e.db(1).find(path) == nullptr) == (e.db(2).find(path) == nullptr));
     return e.db(2).find(path) != nullptr;
@@ -30,21 +37,39 @@ struct expiring_fixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(expiring_fixture, "a container goes when its last child has gone, and not before its first") {
+TEST_CASE_FIXTURE(expiring_fixture, "a container goes a minute after its last child, and not before its first") {
   for (auto [o, path] : {std::pair{op::create_container, "/c"}, {op::create2, "/d"}, {op::create, "/e"}}) {
     CHECK(code(o, create_body(path, "", container)) == err::ok);
     CHECK(e.db().stat_of(*e.db().find(path)).ephemeral_owner == 0);
-    e.tick(1'000'000'000);
+    pass_seconds(70);
     CHECK(there(path));
     auto child = std::string(path) + "/child";
     CHECK(code(op::create, create_body(child)) == err::ok);
-    e.tick(1'000'000'000);
+    pass_seconds(70);
     CHECK(there(path));
     CHECK(code(op::del, path_version(child)) == err::ok);
+    pass_seconds(60);
     CHECK(there(path));
     e.tick(sweep_interval_ms);
     CHECK_FALSE(there(path));
   }
+}
+
+TEST_CASE_FIXTURE(expiring_fixture,
+                  "the minute of an empty container begins again with each child, but not with an election") {
+  c.call(op::create_container, create_body("/c", "", container));
+  add_and_delete_child();
+  pass_seconds(50);
+  add_and_delete_child();
+  pass_seconds(59);
+  e.tick(3'600'000);  // The wall clock is set forward.
+  CHECK(there("/c"));
+  e.role(1, commit::role::looking);
+  e.role(2, commit::role::looking);
+  e.role(1, commit::role::leading, 2);
+  e.role(2, commit::role::following, 2);
+  pass_seconds(1);
+  CHECK_FALSE(there("/c"));
 }
 
 TEST_CASE_FIXTURE(expiring_fixture,
@@ -122,7 +147,7 @@ TEST_CASE_FIXTURE(expiring_fixture, "thousands that are due at once go in pieces
 }
 
 TEST_CASE("before every node knows them, containers are persistent and times to live are refused") {
-  ensemble e;
+  ensemble e{1, {.empty_container_ms = 0}};
   client c{e};
   c.connect();
   CHECK(c.call(op::create_container, create_body("/c", "", container)).error() == err::ok);

@@ -20,21 +20,25 @@ struct expected {
   std::int64_t mtime = 0;
   int children = 0, creates = 0;
   std::int32_t version = 0;
+  zxid_t emptied = 0;
 
-  bool due(std::int64_t now) const {
+  bool due(std::int64_t now, std::int64_t unused_timeout_ms, zxid_t emptied_by) const {
     if (children > 0) return false;
-    return is_ttl_owner(owner) ? mtime + ttl_of(owner) < now : creates > 0;
+    if (is_ttl_owner(owner)) return mtime + ttl_of(owner) < now;
+    return creates > 0 ? emptied <= emptied_by : unused_timeout_ms > 0 && mtime + unused_timeout_ms < now;
   }
 };
 
 void check(const database& db, const std::map<std::string, expected>& all, std::int64_t now) {
+  const auto unused_timeout_ms = now % 3 * 100;
+  const auto emptied_by = db.zxid() - now % 50;
   std::vector<std::string> wanted;
   for (auto& [path, one] : all)
-    if (one.due(now)) wanted.push_back(path);
-  auto got = db.due(now, SIZE_MAX);
+    if (one.due(now, unused_timeout_ms, emptied_by)) wanted.push_back(path);
+  auto got = db.due(now, SIZE_MAX, unused_timeout_ms, emptied_by);
   std::sort(got.begin(), got.end());
   REQUIRE(got == wanted);
-  if (!wanted.empty()) CHECK(db.due(now, 1).size() == 1);
+  if (!wanted.empty()) CHECK(db.due(now, 1, unused_timeout_ms, emptied_by).size() == 1);
 }
 
 }  // namespace
@@ -65,6 +69,7 @@ TEST_CASE("what is due is found after any sequence of changes, and after a check
     } else if (one.children == 1) {
       apply(++zxid, now, {delete_node(path + "/child")});
       one.children = 0;
+      one.emptied = zxid;
     } else {
       apply(++zxid, now, {delete_node(path)});
       all.erase(it);
