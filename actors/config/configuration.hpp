@@ -160,6 +160,7 @@ struct node_config {
   std::vector<std::string> four_letter_words;
   std::size_t max_ephemeral_bytes{};
   bool enforces_quotas{};
+  bool fails_refused_writes{};
 
   // ---- authentication and audit
   std::string super_digest;

@@ -286,8 +286,11 @@ table<node_config> make_node_keys() {
        "Whether to reserve 64 MiB in the file `ballast` in the data directory, which can be deleted when the disk is "
        "full."},
       {"memory", &c::memory_bytes, byte_size{64 * mib, pib}, unset{"the machine's memory, or the cgroup's limit"},
-       "[Memory](resources.md#memory) that the node may use. The node warns at 75%, and new znodes and watches are refused "
-       "at 90%. The limits on the buffers of clients are derived from it."},
+       "[Memory](resources.md#memory) that the node may use. The node warns at 75%, and new znodes are refused "
+       "at 90% and new watches at 92%. The limits on the buffers of clients are derived from it."},
+      {"fail-refused-writes", &c::fails_refused_writes, boolean{}, false,
+       "If true, every client of this node gets SYSTEMERROR at once for a write that is [refused](resources.md#refused-writes) "
+       "for lack of disk space or memory. Kafka and Hadoop do not recover from that error."},
       {"backup", &c::backup, backup_map{}, unset{},
        "Destination, schedule and retention of [backups](backup.md), as a map with the keys of `backup`. Set the same "
        "value on all nodes."},

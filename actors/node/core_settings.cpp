@@ -106,6 +106,7 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   s.closing_bytes = c.closing_bytes;
   // Waiting writes count as outstanding, and must not keep out the deletes that make room.
   s.max_refused_writes = std::min<std::size_t>(s.max_refused_writes, c.max_outstanding / 4);
+  s.fails_refused_writes = c.fails_refused_writes;
   s.enforces_quotas = c.enforces_quotas;
   s.patience_without_leader_ms = patience_without_leader_ms;
   s.enforced_schemes = c.enforced_schemes;

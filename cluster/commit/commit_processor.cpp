@@ -94,7 +94,7 @@ struct commit_processor::impl {
       audit,
       preparer.budget,
       {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants, memory, returning}};
-  refused_writes refused{config, clock, state, connections, pending, writes};
+  refused_writes refused{config, clock, state, connections, sessions, pending, writes, replies, preparer.budget};
   write_completer completer{state,   connections, pending, audit,   opener,
                             replies, router,      barrier, refused, preparer.budget};
   change_publisher publisher{config, state, connections, subscriptions};

@@ -3,6 +3,7 @@
 
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -26,6 +27,8 @@ inline constexpr auto not_authenticated = static_cast<zk::err>(-124);
 /// What a local session hears that wants to create an ephemeral znode.
 inline constexpr auto ephemeral_on_local_session = static_cast<zk::err>(-120);
 inline constexpr auto reconfig_disabled = static_cast<zk::err>(-123);
+/// Clients normally make this code themselves. A node sends it for a request that the client may retry.
+inline constexpr auto connection_loss = static_cast<zk::err>(-4);
 /// What every connection has under skip-acl. No ACL restricts the scheme "super"; a real superuser's identity has no name.
 inline const zk::id acl_exemption{"super", "skipACL"};
 /// Of the identities that one connection adds, on average: they go with each of its requests to the leader.
@@ -44,6 +47,14 @@ struct deferred_frame {
   frame_arrival arrival;
 };
 
+/// The last write of a connection that was refused for lack of room (pipeline/refused_writes.hpp).
+struct refusal_state {
+  std::uint64_t end = 0;                 ///< one past its number in the connection's queue
+  std::optional<std::int64_t> since_ms;  ///< uptime; empty during a retry and after the reply
+  bool is_listed = false;
+  bool is_known_to_gateway = false;  ///< as a delay
+};
+
 struct connection {
   enum class state : std::uint8_t {
     fresh,       ///< its ConnectRequest is awaited
@@ -58,12 +69,10 @@ struct connection {
     return queue.bytes() + deferred_bytes + count * waiting_overhead_bytes + bytes <= max_waiting_bytes;
   }
 
-  /// Whether a lack of disk space or memory is reported as an error. ClickHouse would give up its session with the connection.
-  bool takes_limit_errors() const {
-    return on_actor_port(id) || is_clickhouse || first_xid == first_xid_for_limit_errors;
-  }
+  /// Whether this is one of Troupe's own clients, which expect an error for a lack of disk space or memory.
+  bool takes_limit_errors() const { return on_actor_port(id) || first_xid == first_xid_for_limit_errors; }
 
-  bool has_refused_write() const { return queue.front_number() < end_of_refused_write; }
+  bool has_refused_write() const { return queue.front_number() < refusal.end; }
 
   conn_id id = 0;
   state phase = state::fresh;
@@ -85,8 +94,8 @@ struct connection {
 
   // ---- requests
   request_queue queue;
+  refusal_state refusal;
   std::int32_t first_xid = 0;                 ///< the first positive one
-  std::uint64_t end_of_refused_write = 0;     ///< one past its number in `queue` (pipeline/refused_writes.hpp)
   std::uint64_t last_committed_request = 0;   ///< queue number of the last request that became a transaction
   std::list<deferred_frame> deferred_frames;  ///< not looked at yet (pipeline/request_router.hpp)
   std::size_t deferred_bytes = 0;
@@ -110,7 +119,8 @@ struct connection {
   std::size_t subscription_path_bytes = 0;
   bool may_have_persistent_watch = false;
   bool linearizable_reads = false;
-  bool is_clickhouse = false;  ///< it has asked for the znodes that announce Keeper's extensions
+  bool looks_for_keeper = false;  ///< it has asked for the znodes that announce Keeper's extensions
+  bool is_clickhouse = false;     ///< the same, and this node announces them
 };
 
 }  // namespace troupe::commit

@@ -302,7 +302,7 @@ void client::on_reply(std::string_view frame) {
   world_.count(error == zk::err::ok ? "reply" : "refusal");
   if (error == zk::err::no_auth) world_.count("refused: no permission");
   if (error == zk::err::quota_exceeded) world_.count("refused: quota");
-  if (error == zk::err::system_error) world_.count("refused: no space");
+  if (history::is_lack_of_room(error)) world_.count("refused: no space");
   if (error == zk::err::not_read_only) world_.count("refused: no quorum");
   auto& e = record(history::entry::kind::reply);
   e.call = call.id, e.zxid = zxid, e.got = std::move(got);

@@ -4,6 +4,7 @@
 
 #include "schema/expiring.hpp"
 #include "simulator/history/calls.hpp"
+#include "simulator/history/client_codec.hpp"
 #include "simulator/history/trial.hpp"
 
 namespace troupe::history {
@@ -43,7 +44,7 @@ zk::acl_list spelt_out(const zk::acl_list& l) {
 }
 
 /// Refusals that tell of limits and not of the tree: nothing can be claimed about them.
-bool by_limit(err e) { return e == err::system_error || e == err::marshalling_error; }
+bool by_limit(err e) { return is_lack_of_room(e) || e == err::marshalling_error; }
 
 bool same_acl(const zk::acl_list& there, const zk::acl_list& asked, const caller& who) {
   zk::acl_list acl;

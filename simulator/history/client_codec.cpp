@@ -16,6 +16,18 @@ void write_acl(jute::writer& w, const zk::acl_list& acl) {
 
 void write_multi_header(jute::writer& w, std::int32_t type, bool done) { w.i32(type), w.boolean(done), w.i32(-1); }
 
+/// One failed result, whatever the number of operations.
+std::string refused_multi_body(zk::err error) {
+  std::string body;
+  jute::writer w(body);
+  w.i32(-1);
+  w.boolean(false);
+  w.i32(static_cast<std::int32_t>(error));
+  w.i32(static_cast<std::int32_t>(error));
+  write_multi_header(w, -1, true);
+  return body;
+}
+
 std::string call_path(const request& r) {
   auto* name = r.data == "add" ? "counter" : r.data == "take" ? "queue-take" : "delete-recursive";
   return std::string("/zookeeper/call/troupe.") + name;
@@ -221,7 +233,13 @@ bool decode(const request& asked, zk::err error, std::string_view body, result& 
   to.error = error;
   jute::reader r(body);
   if (error == zk::err::ok) read_body(r, asked, to);
+  if (asked.op == op::multi && is_lack_of_room(error) && !body.empty()) return body == refused_multi_body(error);
   return r.done();
+}
+
+bool is_lack_of_room(zk::err error) {
+  constexpr auto connection_loss = static_cast<zk::err>(-4);
+  return error == zk::err::system_error || error == connection_loss;
 }
 
 }  // namespace troupe::history

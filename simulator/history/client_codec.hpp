@@ -26,4 +26,7 @@ request prove(const std::string& user);
 /// The auth packet that makes the later reads of its connection linearizable.
 request ask_for_linearizable_reads();
 
+/// Whether a node sends this code for a write that it has refused for lack of disk space or memory.
+bool is_lack_of_room(zk::err);
+
 }  // namespace troupe::history

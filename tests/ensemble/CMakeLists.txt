@@ -58,15 +58,19 @@ if(TARGET troupe)
 
   find_library(ZOOKEEPER_MT zookeeper_mt)
   if(ZOOKEEPER_MT)
-    add_executable(ensemble_c_client c_client.cpp)
-    target_include_directories(ensemble_c_client PRIVATE ${CMAKE_SOURCE_DIR})
-    target_compile_definitions(ensemble_c_client PRIVATE THREADED)
-    target_link_libraries(ensemble_c_client PRIVATE doctest_main ${ZOOKEEPER_MT} Threads::Threads troupe_warnings)
-    add_dependencies(ensemble_tests ensemble_c_client)
-    add_test(NAME ensemble/c_client
-      COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/with_ensemble.py $<TARGET_FILE:ensemble_c_client>)
-    set_tests_properties(ensemble/c_client PROPERTIES LABELS ensemble TIMEOUT 120
-      ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")
+    set(runner_c_client with_ensemble.py)
+    set(runner_c_client_full_disks c_client_full_disks.py)
+    foreach(program c_client c_client_full_disks)
+      add_executable(ensemble_${program} ${program}.cpp)
+      target_include_directories(ensemble_${program} PRIVATE ${CMAKE_SOURCE_DIR})
+      target_compile_definitions(ensemble_${program} PRIVATE THREADED)
+      target_link_libraries(ensemble_${program} PRIVATE doctest_main ${ZOOKEEPER_MT} Threads::Threads troupe_warnings)
+      add_dependencies(ensemble_tests ensemble_${program})
+      add_test(NAME ensemble/${program}
+        COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${runner_${program}} $<TARGET_FILE:ensemble_${program}>)
+      set_tests_properties(ensemble/${program} PROPERTIES LABELS ensemble TIMEOUT 120
+        ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")
+    endforeach()
   else()
     message(STATUS "ZooKeeper's C client (libzookeeper-mt-dev) is missing: its tests are left out")
   endif()

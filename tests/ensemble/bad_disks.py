@@ -8,6 +8,7 @@ import unittest
 import harness
 import raw_client as raw
 from harness import PATIENCE_S, wait_until
+from kazoo.exceptions import ConnectionLoss, SystemZookeeperError
 from workload import check_trees_are_equal
 
 sys.path.append(str(harness.SOURCE / "tests/chaos"))
@@ -154,6 +155,38 @@ class Disks(unittest.TestCase):
             client.send_request(raw.CREATE, raw.create_body("/waiting"))
             client.request(raw.PING, xid=raw.PING_XID)
             self.assertIn("sid=%#x,lop=PING" % client.session, harness.four_letter_word(self.ensemble.address(1), "cons"))
+
+    def client_of_full_node(self, settings):
+        """The node has the znodes /queue/0 to /queue/4."""
+        self.ensemble = harness.Ensemble(1, {"ballast": "false", **settings})
+        self.addCleanup(self.ensemble.close)
+        filler = self.client(1)
+        for item in range(5):
+            filler.create(f"/queue/{item}", makepath=True)
+        filler.stop()
+        self.stop_and_make_nearly_full([1])
+        self.ensemble.tool("up", "--dir=" + self.ensemble.directory)
+        return self.client(1, timeout=40)
+
+    def test_a_consumer_empties_a_queue_while_the_producers_of_its_session_are_refused(self):
+        client = self.client_of_full_node({})
+        states = []
+        client.add_listener(states.append)
+        for item in client.get_children("/queue"):
+            refused = [client.create_async("/queue/n-", sequence=True) for _ in range(4)]
+            client.get(f"/queue/{item}")
+            refused.append(client.create_async("/queue/n-", sequence=True))
+            client.delete(f"/queue/{item}")
+            for write in refused:
+                self.assertRaises(ConnectionLoss, write.get, timeout=PATIENCE_S)
+        self.assertEqual((client.get_children("/queue"), states), ([], []))
+
+    def test_fail_refused_writes_gives_an_application_the_error(self):
+        client = self.client_of_full_node({"fail-refused-writes": "true"})
+        self.assertRaises(SystemZookeeperError, client.create_async("/new").get, timeout=PATIENCE_S)
+        multi = client.transaction()
+        multi.create("/new")
+        self.assertRaises(SystemZookeeperError, multi.commit_async().get, timeout=PATIENCE_S)
 
     def stop_and_make_nearly_full(self, nodes):
         self.ensemble.down()

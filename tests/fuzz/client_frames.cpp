@@ -106,6 +106,7 @@ class machine {
       now_ms_ += 100;
       commit::effects fx;
       node_.on_tick(now_ms_, fx);
+      node_.resume(now_ms_, fx);  // the requests that waited behind such a write
       take(fx);
       settle(SIZE_MAX);
     }

@@ -2,93 +2,113 @@
 
 #include <utility>
 
+#include "cluster/commit/operation.hpp"
+
 namespace troupe::commit {
 
 namespace {
 
 constexpr std::int64_t refusal_retry_interval_ms = 1'000;
+constexpr std::int64_t refusal_log_interval_ms = 1'000;
 /// Waiting writes stay in the memory pool, which the deletes that make room need too.
 constexpr std::size_t max_refused_write_bytes = 4096;
 
-/// Reads and deletes must not wait for the operator behind the write.
-bool may_wait_for_room(const connection& client) {
-  return client.queue.size() == 1 && client.deferred_frames.empty() && client.queue.bytes() <= max_refused_write_bytes;
-}
-
-bool has_later_write_in_flight(connection& client) {
-  for (auto number = client.end_of_refused_write; const auto* request = client.queue.find(number); ++number)
-    if (request->what == waiting::kind::write) return true;
-  return false;
+void end_wait_for_room(connection& client, effects& fx) {
+  client.refusal.since_ms.reset();
+  if (std::exchange(client.refusal.is_known_to_gateway, false))
+    fx.throttled.push_back({client.id, client.is_throttled || client.awaits_cancel});
 }
 
 }  // namespace
 
-void refused_writes::add(connection& client, std::uint64_t number, std::string_view reason) {
-  if (client.has_refused_write() && number >= client.end_of_refused_write) {
-    client.queue.find(number)->what = waiting::kind::answered;  // by the end of the connection
-    return;
-  }
-  client.end_of_refused_write = number + 1;
-  refusals_.push_back({client.id, clock_.uptime_ms()});
+void refused_writes::add(connection& client, std::uint64_t number, std::string_view reason, effects& fx) {
   last_reason_ = reason.empty() ? "the ensemble's disks are nearly full" : reason;
+  if (wants_error(client)) return answer(client, number, zk::err::system_error, fx);
+  const bool is_overtaken = number < client.last_committed_request;
+  // ClickHouse gives up its session if a reply is late.
+  if (is_overtaken || client.is_clickhouse) return answer(client, number, connection_loss, fx);
+  client.refusal.end = number + 1;
+  client.refusal.since_ms = clock_.uptime_ms();
+  if (!std::exchange(client.refusal.is_listed, true)) listed_.push_back(client.id);
+}
+
+void refused_writes::before_completion(std::uint64_t id, effects& fx) {
+  if (listed_.empty()) return;
+  auto* client = connections_.find(pending_.peek(id).conn);
+  if (client && client->refusal.since_ms) fail_first(*client, fx);
 }
 
 void refused_writes::on_tick(effects& fx) {
-  const auto now_ms = clock_.uptime_ms();
-  if (now_ms < next_retry_ms_) return;
-  next_retry_ms_ = now_ms + refusal_retry_interval_ms;
-  std::size_t kept = 0;
-  std::size_t closed = 0;
-  for (const auto& refused : std::exchange(refusals_, {})) {
-    auto* client = connections_.find(refused.conn);
+  std::size_t waiting_count = 0;
+  for (auto left = listed_.size(); left > 0 && !budget_.is_spent(); --left) {
+    auto* client = connections_.find(listed_.front());
+    listed_.pop_front();
     if (!client) continue;
-    // The writes in flight behind the refused one get time to be refused too.
-    if (now_ms - refused.uptime_ms < refusal_retry_interval_ms / 2) {
-      refusals_.push_back(refused);
+    client->refusal.is_listed = false;
+    if (!client->refusal.since_ms) continue;
+    if (waiting_count == settings_.max_refused_writes || !may_wait(*client)) {
+      fail_first(*client, fx);
       continue;
     }
-    if (kept == settings_.max_refused_writes || !may_wait_for_room(*client)) {
-      disconnect(*client, fx);
-      ++closed;
-      continue;
-    }
-    ++kept;
-    // The leader renews the session for each forwarded request, so retries would keep the locks of a dead client.
-    if (client->last_heard_ms < refused.uptime_ms) {
-      refusals_.push_back(refused);
-      continue;
-    }
-    const auto session = client->has_local_session ? session_id{0} : client->session;
-    writes_.resend(pending_.add(client->id, client->queue.front_number()), session, client->queue.front(), fx);
+    ++waiting_count;
+    if (!wait_or_retry(*client, fx)) continue;
+    client->refusal.is_listed = true;
+    listed_.push_back(client->id);
   }
-  if (kept + closed == 0) return;
-  fx.log.push_back("clients cannot write (" + std::to_string(kept) + " waiting, " + std::to_string(closed) +
-                   " disconnected): " + last_reason_ + "; see `troupe status`");
+  log(waiting_count, fx);
 }
 
 void refused_writes::on_role_change(effects& fx) {
-  for (const auto& refused : std::exchange(refusals_, {}))
-    if (auto* client = connections_.find(refused.conn)) disconnect(*client, fx);
+  for (const auto id : listed_)
+    if (auto* client = connections_.find(id); client && client->refusal.since_ms) connections_.close(*client, fx);
 }
 
-void refused_writes::before_apply(std::uint64_t id, effects& fx) {
-  if (refusals_.empty()) return;
-  const auto entry = pending_.peek(id);
-  auto* client = connections_.find(entry.conn);
-  if (client && client->has_refused_write() && entry.number >= client->end_of_refused_write) report_gap(*client, fx);
+bool refused_writes::may_wait(const connection& client) const {
+  // Reads and deletes must not wait for the operator behind the write.
+  if (client.queue.size() > 1 || !client.deferred_frames.empty()) return false;
+  // Clients ping after a third of their timeout, but ZooKeeper's C client does not while a request is open.
+  const bool is_silent = clock_.uptime_ms() - client.last_heard_ms > sessions_.timeout_ms_of(client) / 2;
+  return !is_silent && client.queue.bytes() <= max_refused_write_bytes;
 }
 
-void refused_writes::disconnect(connection& client, effects& fx) {
-  if (has_later_write_in_flight(client)) report_gap(client, fx);
-  connections_.close(client, fx);
+bool refused_writes::wait_or_retry(connection& client, effects& fx) {
+  const auto refused_ms = *client.refusal.since_ms;
+  // The leader renews the session for each forwarded request, so retries would keep the locks of a dead client.
+  if (client.last_heard_ms < refused_ms || clock_.uptime_ms() - refused_ms < refusal_retry_interval_ms) {
+    // The gateway then keeps a client that does not ping from leaving before its reply.
+    if (!std::exchange(client.refusal.is_known_to_gateway, true)) fx.throttled.push_back({client.id, true});
+    return true;
+  }
+  end_wait_for_room(client, fx);
+  const auto session = client.has_local_session ? session_id{0} : client.session;
+  writes_.resend(pending_.add(client.id, client.queue.front_number()), session, client.queue.front(), fx);
+  return false;
 }
 
-/// Without the error, a client that finds a later write applied would conclude that the refused one was applied too.
-void refused_writes::report_gap(connection& client, effects& fx) {
-  const bool is_reported = client.last_committed_request >= client.end_of_refused_write;
-  if (is_reported) return;
-  connections_.send_status(client, client.queue.front().xid, replica_.zxid(), zk::err::system_error,
-                           after_reply::keep_open, fx);
+void refused_writes::fail_first(connection& client, effects& fx) {
+  end_wait_for_room(client, fx);
+  answer(client, client.refusal.end - 1, connection_loss, fx);
+}
+
+void refused_writes::answer(connection& client, std::uint64_t number, zk::err error, effects& fx) {
+  const auto& request = *client.queue.find(number);
+  const bool is_application = !client.takes_limit_errors();
+  if (is_application) ++failed_count_;
+  // The C client's zoo_multi ignores the code in the header, and aborts its process if no result follows. ClickHouse
+  // ends its session if one does.
+  const bool needs_result = request.op == zk::op::multi && is_application && !client.looks_for_keeper;
+  replies_.complete(client, number, after_reply::keep_open, fx, [&](jute::writer& out) {
+    write_reply_header(out, request.xid, replica_.zxid(), error);
+    if (needs_result) write_failed_multi(out, 1, 0, error);
+  });
+}
+
+void refused_writes::log(std::size_t waiting_count, effects& fx) {
+  if (waiting_count + failed_count_ == 0 || clock_.uptime_ms() < next_log_ms_) return;
+  next_log_ms_ = clock_.uptime_ms() + refusal_log_interval_ms;
+  fx.log.push_back("clients cannot write (" + std::to_string(waiting_count) + " waiting, " +
+                   std::to_string(std::exchange(failed_count_, 0)) + " failed): " + last_reason_ +
+                   "; see `troupe status`");
 }
 
 }  // namespace troupe::commit

@@ -1,15 +1,18 @@
 #pragma once
-/// The writes of ZooKeeper's clients that the leader has refused for lack of disk space or memory.
+/// The writes that the leader has refused for lack of disk space or memory.
 ///
 /// Applications know no error for that, because ZooKeeper exits instead. So such a write gets no reply, and is sent to the leader
-/// again after each ping. If the write cannot wait, its connection is closed after a second, which also paces clients that retry.
+/// again after each ping. A write that cannot wait gets the code CONNECTIONLOSS, which applications retry. Its connection stays, so
+/// that the reads and deletes behind it get through. Kafka retries without a pause, so that reply waits for the next tick.
 
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "cluster/commit/clients/session_table.hpp"
 #include "cluster/commit/pipeline/replica.hpp"
+#include "cluster/commit/pipeline/reply_sequencer.hpp"
 #include "cluster/commit/pipeline/write_submitter.hpp"
 
 namespace troupe::commit {
@@ -17,40 +20,52 @@ namespace troupe::commit {
 class refused_writes {
  public:
   refused_writes(const settings& config, const node_clock& clock, const replica& state, connection_table& connections,
-                 pending_requests& pending, write_submitter& writes)
+                 const session_table& sessions, pending_requests& pending, write_submitter& writes,
+                 reply_sequencer& replies, const work_budget& budget)
       : settings_(config),
         clock_(clock),
         replica_(state),
         connections_(connections),
+        sessions_(sessions),
         pending_(pending),
-        writes_(writes) {}
+        writes_(writes),
+        replies_(replies),
+        budget_(budget) {}
 
-  /// Request `number` stays in the connection's queue. `reason` is the leader's.
-  void add(connection&, std::uint64_t number, std::string_view reason);
-  /// Request `id` has committed. It may have been on its way when an earlier write of its connection was refused.
-  void before_apply(std::uint64_t id, effects&);
+  /// Whether the client gets SYSTEMERROR at once.
+  bool wants_error(const connection& client) const {
+    return settings_.fails_refused_writes || client.takes_limit_errors();
+  }
+  /// Answers request `number` of the connection's queue, now or later. `reason` is the leader's.
+  void add(connection&, std::uint64_t number, std::string_view reason, effects&);
+  /// Request `id` is about to be applied or answered. If it was on its way when an earlier write of its connection was refused, that
+  /// write fails now, so that the reads between the two do not see the later one.
+  void before_completion(std::uint64_t id, effects&);
   void on_tick(effects&);
   /// Closes the connections, because a new leader does not know whether their sessions have moved to another node.
   void on_role_change(effects&);
 
  private:
-  struct refusal {
-    conn_id conn = 0;
-    std::int64_t uptime_ms = 0;
-  };
-
-  void disconnect(connection&, effects&);
-  void report_gap(connection&, effects&);
+  bool may_wait(const connection&) const;
+  /// False if the write was sent to the leader again.
+  bool wait_or_retry(connection&, effects&);
+  void fail_first(connection&, effects&);
+  void answer(connection&, std::uint64_t number, zk::err, effects&);
+  void log(std::size_t waiting_count, effects&);
 
   const settings& settings_;
   const node_clock& clock_;
   const replica& replica_;
   connection_table& connections_;
+  const session_table& sessions_;
   pending_requests& pending_;
   write_submitter& writes_;
-  std::vector<refusal> refusals_;  ///< at most one for each connection
+  reply_sequencer& replies_;
+  const work_budget& budget_;
+  std::deque<conn_id> listed_;  ///< the connections that the next tick looks at, each once
   std::string last_reason_;
-  std::int64_t next_retry_ms_ = 0;
+  std::size_t failed_count_ = 0;  ///< since the last line in the server log
+  std::int64_t next_log_ms_ = 0;
 };
 
 }  // namespace troupe::commit

@@ -68,7 +68,6 @@ bool way_back::delays(connection& client, std::string_view frame, effects& fx) {
 /// Curator learns ZooKeeper's addresses by reading /zookeeper/config, and that read may stand behind a waiting write. Replies keep
 /// their order, so the requests before it fail as they would with the connection.
 void way_back::release(connection& client, effects& fx) {
-  constexpr auto connection_loss = static_cast<zk::err>(-4);
   constexpr std::size_t header_bytes = 8;  // xid and opcode
   const auto reads_members = [](const deferred_frame& frame) {
     jute::reader in(frame.bytes);

@@ -57,6 +57,7 @@ void write_completer::release_first_outcome(effects& fx) {
   const auto outcome = std::move(outcomes_.front());
   outcomes_.pop_front();
   barrier_.on_outcome(outcome.id);
+  refused_.before_completion(outcome.id, fx);
   const auto entry = pending_.settle(outcome.id);
   auto* client = entry.conn ? connections_.find(entry.conn) : nullptr;
   if (!client) return;  // disconnected meanwhile
@@ -64,12 +65,12 @@ void write_completer::release_first_outcome(effects& fx) {
   if (outcome.error == zk::err::session_moved) return connections_.close(*client, fx);
   if (request.op == zk::op::create_session) return complete_session_request(*client, entry.number, outcome.error, fx);
   const auto call = call_reply_form_of(request);
-  // The handler of a call may fail with the same code, and a membership change must not begin hours after it was asked for.
-  const bool lacks_room = outcome.error == zk::err::system_error && !call && request.op != zk::op::reconfig;
-  const bool is_overtaken = entry.number < client->last_committed_request;
-  if (lacks_room && !is_overtaken && !client->takes_limit_errors())
-    return refused_.add(*client, entry.number, outcome.body);
-  audit_.record_outcome(*client, request, outcome, fx);
+  // A call or an actor may fail with the same code, and a membership change must not begin hours after it was asked for.
+  const bool lacks_room =
+      outcome.error == zk::err::system_error && !call && request.op != zk::op::ask && request.op != zk::op::reconfig;
+  // The retries of applications would flood the audit log.
+  if (!lacks_room || refused_.wants_error(*client)) audit_.record_outcome(*client, request, outcome, fx);
+  if (lacks_room) return refused_.add(*client, entry.number, outcome.body, fx);
   replies_.complete(*client, entry.number, after_reply_to(request.op), fx, [&](jute::writer& out) {
     if (call) return write_call_outcome(out, request.xid, replica_.zxid(), *call, outcome.error, outcome.body);
     write_reply_header(out, request.xid, replica_.zxid(), outcome.error);

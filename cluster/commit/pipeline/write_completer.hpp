@@ -31,7 +31,7 @@ class write_completer {
         refused_(refused),
         budget_(budget) {}
 
-  void before_apply(std::uint64_t id, effects& fx) { refused_.before_apply(id, fx); }
+  void before_apply(std::uint64_t id, effects& fx) { refused_.before_completion(id, fx); }
   /// The replica has just applied the transaction of request `id`. `result`: the reply of a request type.
   void on_applied(std::uint64_t id, std::string_view result, effects&);
   void on_outcomes(std::vector<reply_only>, effects&);

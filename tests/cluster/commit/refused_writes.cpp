@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/commit/connection.hpp"
 #include "harness.hpp"
 #include "schema/limit_errors.hpp"
 
@@ -54,43 +55,87 @@ TEST_CASE_FIXTURE(full_disks,
   CHECK(c.call(op::exists, path_watch("/a")).error() == err::ok);
 }
 
-TEST_CASE_FIXTURE(full_disks, "a refused write that cannot wait costs the connection, but not the session") {
-  SUBCASE("a read follows") {
-    refuse(c, "/a");
-    c.send(op::exists, path_watch("/"));
-  }
-  SUBCASE("a write follows") {
-    refuse(c, "/a");
-    c.send(op::del, path_version("/lock"));
-  }
-  SUBCASE("a second write is refused") {
-    c.send(op::create, create_body("/b"));
-    refuse(c, "/a");
-  }
-  SUBCASE("it is large") { refuse(c, "/a", std::string(4096, 'x')); }
-  CHECK_FALSE(c.ended());
-  make_room();
-  CHECK(c.ended());
+TEST_CASE_FIXTURE(full_disks,
+                  "a refused write fails at the next tick if a request follows it, and that request is served") {
+  refuse(c, "/a");
+  SUBCASE("a read") { c.send(op::exists, path_watch("/")); }
+  SUBCASE("a delete") { c.send(op::del, path_version("/lock")); }
+  e.commit();
   CHECK_FALSE(c.take().has_value());
+  e.tick(100);
+  e.take_turn(2);
+  make_room();
+  CHECK(c.take().value().error() == commit::connection_loss);
+  CHECK(c.take().value().error() == err::ok);
+  CHECK_FALSE(c.ended());
   CHECK(e.db().find("/a") == nullptr);
-  CHECK(e.db().find("/lock") != nullptr);
 }
 
-TEST_CASE_FIXTURE(full_disks, "a client gets the error if a write in flight overtakes its refused write") {
-  c.send(op::create, create_body("/a"));
-  c.send(op::del, path_version("/lock"));
-  c.send(op::close_session);
-  e.commit(1);
-  const auto before = e.db().zxid();
-  SUBCASE("that write is applied") { e.commit(); }
-  SUBCASE("that write is slow") { e.tick(1000); }
-  SUBCASE("the leader is lost") { e.role(2, commit::role::looking); }
-  const auto reply = c.take().value();
-  CHECK(reply.error() == err::system_error);
-  CHECK(reply.zxid == before);
-  e.tick(1000);
-  CHECK(c.ended());
+TEST_CASE_FIXTURE(full_disks, "a large refused write fails at the next tick") {
+  refuse(c, "/a", std::string(4096, 'x'));
   CHECK_FALSE(c.take().has_value());
+  e.tick(100);
+  CHECK(c.take().value().error() == commit::connection_loss);
+  CHECK_FALSE(c.ended());
+}
+
+TEST_CASE_FIXTURE(full_disks, "of pipelined refused writes only the last one waits") {
+  c.send(op::create, create_body("/a"));
+  refuse(c, "/b");
+  CHECK(c.take().value().error() == commit::connection_loss);
+  CHECK_FALSE(c.take().has_value());
+  make_room();
+  CHECK(c.take().value().error() == err::ok);
+  CHECK(e.db().find("/a") == nullptr);
+  CHECK(e.db().find("/b") != nullptr);
+}
+
+TEST_CASE_FIXTURE(full_disks, "the requests in flight behind a refused write keep their order") {
+  c.send(op::create, create_body("/a"));
+  c.send(op::exists, path_watch("/lock"));
+  c.send(op::del, path_version("/lock"));
+  c.send(op::exists, path_watch("/lock"));
+  c.send(op::create, create_body("/b"));
+  c.send(op::close_session);
+  e.commit();
+  for (const auto expected :
+       {commit::connection_loss, err::ok, err::ok, err::no_node, commit::connection_loss, err::ok})
+    CHECK(c.take().value().error() == expected);
+  CHECK(e.db().session_count() == 0);
+}
+
+TEST_CASE_FIXTURE(full_disks, "the write of a client that does not ping fails after half of its session timeout") {
+  refuse(c, "/a");
+  std::vector<bool> delays;
+  const auto tick = [&] {
+    e.now_ms += 100;
+    e.step(2, 20'000, [&](auto& node, auto& fx) {
+      node.on_tick(e.now_ms, fx);
+      for (const auto& change : fx.throttled) delays.push_back(change.is_throttled);
+    });
+    e.commit();
+  };
+  for (int i = 0; i < 50; ++i) tick();
+  CHECK_FALSE(c.take().has_value());
+  tick();
+  CHECK(c.take().value().error() == commit::connection_loss);
+  CHECK_FALSE(c.ended());
+  CHECK(delays == std::vector{true, false, true, false});  // The gateway knew of the waits before and after one retry.
+}
+
+TEST_CASE("ClickHouse gets a code that it retries, and no byte after it") {
+  for (const bool announced : {false, true}) {
+    ensemble e{1, {.clickhouse_keeper = announced}};
+    client c{e};
+    c.connect().call(op::get_data, path_watch("/keeper/feature_flags"));
+    e.at(1).on_space(true);
+    c.send(op::multi, multi_body({{op::create, create_body("/a", std::string(4096, 'x'))}}));
+    e.commit();
+    if (!announced) e.tick(100);
+    const auto reply = c.take().value();
+    CHECK(reply.error() == commit::connection_loss);
+    CHECK(reply.rest().done());
+  }
 }
 
 TEST_CASE_FIXTURE(full_disks, "a request that arrives during a successful retry follows the write") {
@@ -111,8 +156,8 @@ TEST_CASE_FIXTURE(full_disks, "the number of waiting writes is limited") {
   refuse(second.connect(), "/b");
   refuse(third.connect(), "/c");
   e.tick(1000);
-  CHECK_FALSE(second.ended());
-  CHECK(third.ended());
+  CHECK_FALSE(second.take().has_value());
+  CHECK(third.take().value().error() == commit::connection_loss);
 }
 
 TEST_CASE_FIXTURE(full_disks, "a waiting write is not applied after its client has left") {
