@@ -127,8 +127,9 @@ introductions::outcome introductions::judge(const introduction& said, const memb
   if (!same_ensemble && cannot_join(theirs)) return outcome::foreign;
   if (const auto conflict = same_ensemble ? find_conflict(said, theirs) : std::nullopt) return *conflict;
   if (zxid <= history.logged_zxid()) return outcome::nothing_new;
-  // A follower hears of the members from its leader, and not from a node that has no quorum behind it.
-  if (self_.role == commit::role::following && !serving) return outcome::nothing_new;
+  // A follower hears of the members from its leader, and not from a node that has no quorum behind it. Without an identity it
+  // may have bootstrapped after the loss of its disk, and must not become the next leader of that node.
+  if (self_.role == commit::role::following && !serving && ours.identity.id != 0) return outcome::nothing_new;
 
   if (history.lacks_announced()) {
     const bool same_as_announced = history.now().identity.id == theirs.identity.id;

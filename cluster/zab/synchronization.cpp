@@ -271,12 +271,17 @@ void leader::check_established(effects& fx) {
 void learner::on_trunc(zxid_t to, std::int64_t now_ms, effects& fx) {
   auto& log = self_.log;
   if (at_ != stage::synchronizing || in_order_) return refuse("its Trunc comes too late", fx);
+  // Voters can bootstrap without their observers. The next connection introduces this node's ensemble to that leader.
+  const auto founded = self_.members.committed_identity().since;
+  if (!self_.ensemble().votes(self_.id()) && to < founded && founded <= self_.committed_here())
+    return refuse("it lacks the founding record of this node's ensemble, so it may have lost its data", fx);
   // We may have heard of commits that we have not got yet: nothing below them and in our log may go.
   if (to < std::min(log.committed(), log.last())) {
     fx.fatal = "leader " + std::to_string(leader_) + " of epoch " + std::to_string(epoch_) +
                " asks this node to truncate to " + to_hex(to) + ", but " + to_hex(log.committed()) +
-               " was committed here: histories diverged. Nothing was deleted; compare the data with `troupe diff`, and "
-               "move the obsolete data directory away";
+               " was committed here: histories diverged. Nothing was deleted. Keep this data directory, because it may "
+               "have the only copy of those transactions. If the other nodes have lost their data, stop them, create "
+               "the file `resync` in their data directories, start this node, and run `troupe recover` here";
     return self_.end("divergence");
   }
   if (to >= log.last()) return self_.send(leader_, epoch_, truncated{log.last()}, fx);

@@ -91,6 +91,33 @@ TEST_CASE("restored data does not join the ensemble that it came from, but a nod
   }
 }
 
+TEST_CASE("a follower of wiped voters takes note of the ensemble of an observer that does not serve") {
+  node wiped(1, 3, {.accepted_epoch = 1, .current_epoch = 1});
+  wiped.link(2);
+  wiped.peer.follow(2, 0, wiped.fx);
+  wiped.hear(2, 2, leader_info{});
+  finish_writes(wiped);
+  wiped.hear(2, 2, new_leader{0});
+  finish_writes(wiped);
+  wiped.hear(2, 2, up_to_date{});
+  REQUIRE(wiped.peer.role() == commit::role::following);
+  wiped.link(4);
+  wiped.hear(4, 0, introduction{founding({{1}, {2}, {3}, {.id = 4, .observer = true}}, older_ensemble)});
+  CHECK(wiped.peer.members().identity.id == older_ensemble.id);
+}
+
+TEST_CASE("an observer leaves a leader that lacks its founding record, and keeps running with its data") {
+  node standby(4, 4, log_with(founding({{1}, {2}, {3}, {.id = 4, .observer = true}}, older_ensemble)));
+  standby.link(2);
+  standby.peer.follow(2, 0, standby.fx);
+  standby.hear(2, 2, leader_info{});
+  finish_writes(standby);
+  standby.hear(2, 2, zab::trunc{0});
+  CHECK_FALSE(standby.fx.fatal);
+  CHECK(standby.dropped(2));
+  CHECK(standby.peer.last_logged() == make_zxid(1, 5));
+}
+
 TEST_CASE("a wiped node whose file lists only itself joins the ensemble that calls it in time") {
   for (const bool called : {false, true}) {
     CAPTURE(called);
