@@ -89,6 +89,8 @@ orders::order read_last_order(const std::filesystem::path& data, persistence::me
 }
 
 orders::order locate_last_order(const std::filesystem::path& data, persistence::volume& on) {
+  // The start is about to set the order aside, together with the data that the order has led to.
+  if (on.exists(data / persistence::resync_file)) return {};
   auto done = read_last_order(data, on);
   auto& earlier = done.expected;
   if (earlier.last == 0) return done;
