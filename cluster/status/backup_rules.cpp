@@ -104,7 +104,16 @@ std::vector<remedy> remedies_for_foreign_repository(const ensemble_view& view, c
       node.for_node_with_input("restore --replace"),
       {action::restore, {id}},
       !is_empty};
-  return is_empty ? std::vector{restore, separate} : std::vector{separate, restore, take_over};
+  if (is_empty) return {restore, separate};
+  // The other ensemble has renewed its lease, so it has not lost its data.
+  if (state.archive.rival.seen_ms != 0) return {separate, restore, take_over};
+  // A first remedy never loses data.
+  const remedy plan{
+      "If these nodes have lost their data and started empty, restore it from the repository. This prints the plan; "
+      "without --dry-run it restores, and gives up the writes since that start.",
+      node.for_node("restore --replace --dry-run"),
+      {action::restore, {id}}};
+  return {plan, separate, restore, take_over};
 }
 
 /// Nothing while the backups are current, and also before the first one is due.
@@ -142,6 +151,24 @@ std::optional<finding> backup_failure(const ensemble_view& view, const backup::s
     return std::nullopt;
   }
   if (!archive.problem.empty()) found.summary += ". Last error: " + archive.problem;
+  return found;
+}
+
+/// A restored or recovered node knows its repository before any worker has read the lease there.
+bool awaits_lease(const backup::archive_state& archive) {
+  return archive.rival.seen_ms != 0 ||
+         (archive.repository_id != 0 && archive.checked_ms == 0 && archive.base_name.empty());
+}
+
+finding paused_backups() {
+  finding found{"backup-paused", severity::warning, 0,
+                "new transactions are not archived yet: the ensemble waits until the previous lease on the repository "
+                "has expired"};
+  found.remedies.push_back(
+      {"This is normal after a restore, a recovery or a reboot of all machines. Backups resume within 30 seconds, or "
+       "within 150 seconds if the ensemble was idle.",
+       "",
+       {action::wait}});
   return found;
 }
 
@@ -198,7 +225,10 @@ void diagnose_backups(const ensemble_view& view, std::vector<finding>& out) {
                             {"Backups resume once the ensemble has a leader.", "", {action::wait}});
     out.push_back(std::move(found));
   };
-  if (auto found = backup_failure(view, *state, id, node)) add(std::move(*found));
+  if (auto found = backup_failure(view, *state, id, node))
+    add(std::move(*found));
+  else if (view.is_serving() && awaits_lease(state->archive))
+    add(paused_backups());
   if (state->late) add(late_backups(*state, id, node));
   if (state->archive.gaps != 0) out.push_back(archive_gap(*state, node));
 }

@@ -23,6 +23,18 @@ remedy resync(const ensemble_view& view, node_id id, std::string text) {
           {action::resync_node, {id}}};
 }
 
+remedy keep_own_data(const ensemble_view& view, const std::vector<node_id>& wiped) {
+  const node_commands other(view, wiped.front());
+  const auto self = node_text(view.self);
+  const auto recover = node_commands(view, view.self).for_node_with_input("recover");
+  return {"If the data of " + nodes_text(wiped) + " was lost, " + self + " may have the only copy. Stop " +
+              nodes_text(wiped) +
+              ", and run this on each of those machines, or they would later serve a second tree. Then run `" +
+              recover + "` on the machine of " + self +
+              ", and start them again. Their present data moves to their folder `damaged`.",
+          other.on_node("touch " + other.data_dir() + "/resync")};
+}
+
 finding fenced_node(const ensemble_view& view, const node_report& report) {
   const node_commands node(view, report.id);
   const auto name = node_text(report.id);
@@ -148,19 +160,26 @@ remedy rejoin_foreign_node(const ensemble_view& view, node_id id) {
           {action::inspect_node, {id}}};
 }
 
-std::optional<remedy> rejoin_quorum(const ensemble_view& view) {
+std::vector<remedy> rejoin_quorum(const ensemble_view& view) {
   std::vector<node_id> others;
   for (const auto& node : view.nodes)
     if (is_foreign(view, node.id) && !node.connection_problem.ends_with(zab::peer_has_not_served))
       others.push_back(node.id);
-  if (others.empty() || !view.members.quorum(others)) return std::nullopt;
-  return resync(
-      view, view.self,
-      "A quorum has the data of another ensemble: " + nodes_text(others) +
-          ". If `troupe status` there shows that it serves the data that you want, run this on the machine of " +
-          node_text(view.self) +
-          ", so that it joins. Its own data moves to its folder `damaged`. If those nodes have lost their data, stop "
-          "them and run `troupe recover` here instead.");
+  if (others.empty() || !view.members.quorum(others)) return {};
+  const auto join =
+      resync(view, view.self,
+             "A quorum has the data of another ensemble: " + nodes_text(others) +
+                 ". If `troupe status` there shows that it serves the data that you want, run this on the machine of " +
+                 node_text(view.self) + ", so that it joins. Its own data moves to its folder `damaged`.");
+  // A bootstrap needs every voter, and no observer. Voters that have another id without a restore have started empty.
+  const bool was_restored =
+      view.find(others.front())->connection_problem.find(zab::peer_has_other_name) != std::string::npos;
+  if (view.members.votes(view.self) || view.members.identity.id == 0 || was_restored)
+    return {join, keep_own_data(view, others)};
+  std::vector<node_id> voters;
+  for (const auto& member : view.members.members)
+    if (view.members.votes(member.id)) voters.push_back(member.id);
+  return {keep_own_data(view, voters), join};
 }
 
 std::optional<finding> exclusion_of(const ensemble_view& view, node_id id) {

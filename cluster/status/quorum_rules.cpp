@@ -203,8 +203,8 @@ finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
   found.summary = view.self != 0 ? node_text(view.self) + " is in contact with only " + count : count + " answer";
   found.summary += "; " + missing_text(view, voters);
   // A recovery would make a second ensemble beside that quorum, and fence it.
-  if (auto rejoin = rejoin_quorum(view)) {
-    found.remedies.push_back(std::move(*rejoin));
+  found.remedies = rejoin_quorum(view);
+  if (!found.remedies.empty()) {
     if (view.members.identity.id == 0)
       found.remedies.push_back(
           {"If this node was restored to replace the tree of that quorum, repeat the restore on one of its voters "
@@ -243,6 +243,18 @@ finding lack_of_intact_data(const ensemble_view& view, const electorate& voters)
   return found;
 }
 
+/// An observer that has data while no voter has any; 0 if there is none.
+node_id observer_with_only_copy(const ensemble_view& view) {
+  node_id found = 0;
+  for (const auto& member : view.members.members) {
+    const auto* report = view.report_of(member.id);
+    if (report == nullptr || report->last_logged == 0) continue;
+    if (view.members.votes(member.id)) return 0;
+    found = member.id;
+  }
+  return found;
+}
+
 finding failed_bootstrap(const ensemble_view& view, const electorate& voters, discovery_verdict verdict) {
   const node_commands node(view, command_node(view));
   finding found;
@@ -261,6 +273,11 @@ finding failed_bootstrap(const ensemble_view& view, const electorate& voters, di
                               true});
   } else {
     found.summary = "a peer has data of an existing ensemble that the voters present lack";
+    if (const auto standby = observer_with_only_copy(view); standby != 0 && voters.missing.empty())
+      found.remedies.push_back(
+          {"If the voters have lost their data, " + node_text(standby) +
+               " may have the only copy. This prints the plan of a recovery; without --dry-run it recovers.",
+           node_commands(view, command_node(view)).for_node("recover --dry-run")});
     found.remedies.push_back({"Check that `members` lists all nodes, and start them with their data."});
     found.remedies.push_back(
         {"If that peer is left over from before a restore, stop it, and restart the nodes that have no data."});

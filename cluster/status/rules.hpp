@@ -23,8 +23,8 @@ std::optional<finding> exclusion_of(const ensemble_view&, node_id);
 /// The node answers at its address, but with the data of another ensemble.
 bool is_foreign(const ensemble_view&, node_id);
 remedy rejoin_foreign_node(const ensemble_view&, node_id);
-/// Nothing unless a quorum of the voters has served in another ensemble than that of the viewing node.
-std::optional<remedy> rejoin_quorum(const ensemble_view&);
+/// Empty unless a quorum of the voters has served in another ensemble than that of the viewing node.
+std::vector<remedy> rejoin_quorum(const ensemble_view&);
 
 severity severity_of(health::state);
 

@@ -127,7 +127,7 @@ class Survivors(RecoveryTest):
 
         def advice(status):
             return [remedy["command"] for one in status["findings"] if "an existing ensemble" in one["summary"]
-                    for remedy in one["remedies"] if remedy["command"]]
+                    for remedy in one["remedies"] if remedy["loses_data"]]
         command, = advice(wait_for_status(f"--zoo-cfg={e.path(1, 'zoo.cfg')}", advice, "a command for the empty voters"))
         code, out, err = harness.run(*command.split()[1:], "--yes")
         self.assertEqual(code, 0, out + err)

@@ -121,7 +121,8 @@ TEST_CASE("only a minority is told to give up its data for another ensemble") {
     s.lose_leader();
     expected = {1};
     s.view.members.identity.id = 7;
-    CHECK(s.first().remedies.size() == 1);
+    CHECK(s.first().remedies.at(0).step.what == action::resync_node);
+    CHECK(std::ranges::none_of(s.first().remedies, &remedy::loses_data));
   }
   SUBCASE("the others were restored, and have not served") {
     refuse(2, zab::peer_has_not_served);
@@ -144,7 +145,7 @@ TEST_CASE("only a minority is told to give up its data for another ensemble") {
   CHECK(told == expected);
 }
 
-TEST_CASE("beside the backups of another ensemble, an empty tree is restored, and a take-over comes last") {
+TEST_CASE("beside the backups of another ensemble, a restore comes first unless that ensemble is alive") {
   scene s;
   s.backups().archive.unavailable = true;
   s.backups().archive.cause = backup::problem_kind::foreign_repository;
@@ -157,6 +158,9 @@ TEST_CASE("beside the backups of another ensemble, an empty tree is restored, an
   s.leader().znodes = 5;
   CHECK(steps() == std::vector{action::restore, action::decide});
   s.leader().znodes = 6;
+  CHECK(steps() == std::vector{action::restore, action::decide, action::restore, action::take_over_repository});
+  s.backups().archive.rival.seen_ms = 1;
+  s.report(2).backups = s.report(3).backups = s.backups();
   CHECK(steps() == std::vector{action::decide, action::restore, action::take_over_repository});
 }
 
@@ -698,6 +702,14 @@ TEST_CASE("backups that are missing, late, failing or have a gap are reported") 
     s.backups().late = true;
     s.backups().archive.base_name = "1-1";
     expected = "backup-late";
+  }
+  SUBCASE("restored, and the lease is not read yet") {
+    s.backups().archive.repository_id = 7;
+    expected = "backup-paused";
+  }
+  SUBCASE("the previous lease still runs") {
+    s.backups().archive.rival.seen_ms = 1;
+    expected = "backup-paused";
   }
   SUBCASE("unavailable") {
     s.backups().archive.unavailable = true;
