@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "tools/commands/commands.hpp"
+#include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -29,6 +30,7 @@ bool all_gone(const ensemble& nodes) {
 }
 
 bool wait_until_gone(const ensemble& nodes, steady::duration patience) {
+  const progress_line waiting("waiting for the nodes to stop");
   const auto deadline = steady::now() + patience;
   while (!all_gone(nodes)) {
     if (steady::now() > deadline) return false;

@@ -18,6 +18,7 @@
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/network_access.hpp"
+#include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -176,6 +177,7 @@ class starter {
 
   /// True once a quorum serves; false if it cannot, or did not in time.
   bool wait() {
+    const progress_line waiting("waiting for a quorum to serve");
     const auto deadline = steady::now() + quorum_patience;
     while (steady::now() < deadline) {
       look_around();
