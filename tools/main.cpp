@@ -55,8 +55,17 @@ namespace {
 
 namespace tools = troupe::tools;
 
-/// Each further long name of an option is a former name, which only the manual page lists.
 class help_formatter final : public CLI::Formatter {
+  /// The --help of a command that has --help-all lists only the first group of options.
+  std::string make_help(const CLI::App* command, std::string name, CLI::AppFormatMode mode) const override {
+    if (command->get_help_all_ptr() == nullptr || mode != CLI::AppFormatMode::Normal)
+      return Formatter::make_help(command, name, mode);
+    const auto is_usual = [](const CLI::Option* one) { return one->nonpositional() && one->get_group() == "Options"; };
+    return make_description(command) + make_usage(command, name) + make_positionals(command) +
+           make_group("Options", false, command->get_options(is_usual)) + "\n";
+  }
+
+  /// Each further long name of an option is a former name, which only the manual page lists.
   std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
     return option->get_lnames().size() > 1 ? option->get_name() : Formatter::make_option_name(option, is_positional);
   }

@@ -117,11 +117,11 @@ class Strangers(CarelessTest):
         self.archive(1, "/bad")
         plan = e.tool("restore", self.file(1), moment, "--replace", "--dry-run")
         self.assertIn("Restart all clients", plan)
-        self.assertIn("--path=/ --delete in place of --replace", plan)
+        undelete = plan.split("Consider `troupe ")[1].split("`")[0].split()
         client = self.client(2)
         session = client.client_id
         client.create("/lock", ephemeral=True)
-        e.tool("restore", self.file(1), moment, "--path=/", "--delete")
+        e.tool(*undelete, self.file(1))
         client.sync("/")
         self.assertEqual((client.exists("/bad"), client.exists("/lock").ephemeralOwner), (None, session[0]))
         harness.close_client(client)

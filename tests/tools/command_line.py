@@ -71,11 +71,14 @@ class CommandLine(harness.CommandTest):
         self.assertEqual(harness.run("cli", "get", "/a", "--json", server), harness.run("cli", "--json", server, "get", "/a"))
         self.assertIn("cannot be part of a quoted line", harness.run("cli", server, "get /a " + server)[2])
 
-    def test_the_help_of_restore_begins_with_the_usual_options(self):
-        out = harness.run("restore", "--help")[1]
-        usual = out.split("\nOptions:\n")[1].split("\n\n")[0]
-        self.assertEqual(set(re.findall(r"(?m)^  (--[a-z-]+)", usual)),
-                         {"--config-file", "--zoo-cfg", "--to-time", "--to-zxid", "--path", "--delete", "--replace", "--dry-run", "--yes"})
+    def test_the_help_of_the_recovery_commands_has_only_the_usual_options(self):
+        def options(*words):
+            return set(re.findall(r"(?m)^  (--[a-z0-9-]+)", harness.run(*words)[1]))
+        common = {"--help-all", "--config-file", "--zoo-cfg", "--repository", "--dry-run", "--yes"}
+        for command, usual in (("restore", {"--to-time", "--to-zxid", "--replace", "--into", "--drill"}),
+                               ("recover", {"--use", "--ignore-lease"}), ("undelete", {"--at", "--delete", "--server"})):
+            self.assertEqual(options(command, "--help"), common | usual)
+            self.assertLess(common | usual | {"--key-file", "--s3-region"}, options(command, "--help-all"))
 
     def test_a_missing_option_is_named(self):
         for name in ("up", "down"):

@@ -17,6 +17,8 @@ def options_by_command(*command):
     # Only the program itself groups its subcommands by task.
     first_heading = "\nSubcommands:\n" if command else "\nEveryday use:\n"
     own, _, subcommands = harness.run(*command, "--help")[1].partition(first_heading)
+    if "\n  --help-all " in own:
+        own = harness.run(*command, "--help-all")[1]
     yield command, {name for names in re.findall(r"(?m)^  (-\S+)", own) for name in re.findall(r"--[a-z-]+", names)}
     for name in re.findall(r"(?m)^  ([a-z-]+) ", subcommands):
         yield from options_by_command(*command, name)

@@ -100,7 +100,7 @@ class FormerNames(SingleNodeTest):
         tls = ["--tls-ca", "--tls-authorities"]
         for command, names in ("status", tls), ("why", tls), ("restore", ["--restore-id", "--ensemble-id", "--mark"]):
             self.assertIn(", ".join(names), (self.dir / f"man/man1/troupe-{command}.1").read_text().replace("\\-", "-"))
-            self.assertIn(f"\n  {names[0]} ", harness.run(command, "--help")[1])
+            self.assertIn(f"\n  {names[0]} ", harness.run(command, "--help-all" if command == "restore" else "--help")[1])
 
     def test_an_ensemble_runs_with_former_keys_subcommands_and_metrics(self):
         self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "127.0.0.1")[0], 0)

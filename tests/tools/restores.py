@@ -354,6 +354,43 @@ class Undelete(OneNode):
         self.assert_fails((*self.undelete, "/a", "--at=0x900000001"), "in the future")
 
 
+class RestoreOfAPath(OneNode):
+    def test_it_keeps_the_writes_from_before_the_moment_that_are_not_archived(self):
+        self.back_up()
+        _, kept = self.client.create("/kept", include_data=True)
+        harness.wait_until(lambda: self.client.set("/a", b"first").mtime > kept.ctime, "the clock has advanced")
+        restore = ("restore", *self.server, "--path=/", "--delete")
+        source = (f"--config-file={self.node.path(1, 'node.conf')}", '--set=backup={to = "%s"}' % self.store)
+        for moment in f"--to-time={kept.ctime}", f"--to-zxid={kept.czxid:#x}":
+            self.client.create("/bad")
+            self.output_of(*restore, moment, *source)
+            self.assertCountEqual(self.client.get_children("/"), ["a", "kept", "zookeeper"])
+            self.assert_fails((*restore, moment, f"--repository={self.store}", "--wait=0"), "the repository ends at", "nothing was changed")
+
+    def test_it_asks_on_a_terminal(self):
+        self.back_up()
+        self.client.set("/a", b"second")
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        for answer, expected in (b"n\n", b"second"), (b"y\n", b"first"):
+            os.write(keyboard, answer)
+            subprocess.run([harness.EXECUTABLE, "restore", *self.server, f"--repository={self.store}", "--path=/a"], stdin=terminal,
+                           capture_output=True, timeout=120)
+            self.assertEqual(self.client.get("/a")[0], expected)
+
+    def test_both_spellings_copy_into_another_ensemble(self):
+        for _ in range(50):  # The backups stay ahead of the other ensemble, which shows that they are not its own.
+            last = self.client.set("/a", b"copied")
+        self.back_up()
+        other = harness.Ensemble(1)
+        self.addCleanup(other.close)
+        places = (f"--repository={self.store}", f"--server={other.connect}")
+        self.assert_fails(("undelete", "/a", *places), "--copy")
+        self.assertIn("1 created", self.output_of("undelete", "/a", "--copy", *places))
+        self.assertIn("1 as they were", self.output_of("restore", "--path=/a", f"--to-time={last.mtime}", *places))
+
+
 class SequenceCounters(OneNode):
     def test_they_do_not_go_back_by_a_restore_of_a_path(self):
         self.make_queue()

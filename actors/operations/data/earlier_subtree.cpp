@@ -49,8 +49,9 @@ void earlier_subtree::copy_from(const tree::database& earlier,
                                 const std::function<void(const std::string& path)>& on_copied) {
   // The subtree would seem to have been empty, and --delete would remove every quota.
   if (is_kept_by_server(top_))
-    throw std::runtime_error(top_ + ": znodes in /zookeeper are not restored; `troupe tree --path=" + top_ +
-                             " --at=ZXID` prints them, so that you can set quotas and limits again");
+    throw refusal(refusal_cause::kept_by_server, top_,
+                  ": znodes in /zookeeper are not restored; `troupe tree --path=" + top_ +
+                      " --at=ZXID` prints them, so that you can set quotas and limits again");
   const auto copy = [&](znode_lines& to, const std::string& path, const tree::znode& node) {
     if (is_kept_by_server(path) || earlier.stat_of(node).ephemeral_owner != 0) return;
     auto line = line_of(earlier, path, node);
@@ -75,17 +76,15 @@ bool earlier_subtree::is_emptied_container() const {
   return top.expiry == container_owner && top.sequence > 0;
 }
 
-write_request earlier_subtree::take_request(bool remove_later) {
-  return {std::exchange(znodes_, {}), ancestors_, remove_later ? std::optional(top_) : std::nullopt};
-}
-
 write_request earlier_subtree::undelete_request(const undelete_choices& choices) {
   if (empty() && !choices.remove_later)
-    throw std::runtime_error(top_ + " did not exist then, or was ephemeral; --delete removes what was created since");
+    throw refusal(refusal_cause::absent_then, top_,
+                  " did not exist then, or was ephemeral; --delete removes what was created since");
   if (!choices.names_moment && is_emptied_container())
-    throw std::runtime_error(
-        top_ + " was an empty container then, which the server would remove again; name an earlier moment with --at");
-  return take_request(choices.remove_later);
+    throw refusal(
+        refusal_cause::emptied_container, top_,
+        " was an empty container then, which the server would remove again; name an earlier moment with --at");
+  return {std::exchange(znodes_, {}), ancestors_, choices.remove_later ? std::optional(top_) : std::nullopt};
 }
 
 std::vector<std::string> earlier_subtree::conflicts(const write_plan& plan, const undelete_choices& choices) const {
@@ -96,8 +95,9 @@ std::vector<std::string> earlier_subtree::conflicts(const write_plan& plan, cons
 void earlier_subtree::require_no_conflict(const write_plan& plan, const undelete_choices& choices) const {
   const auto paths = conflicts(plan, choices);
   if (paths.empty()) return;
-  throw std::runtime_error(top_ + ": " + std::to_string(paths.size()) + " newer znodes would be overwritten, such as " +
-                           paths.front() + "; nothing was changed. Move them away, or replace them with --overwrite");
+  throw refusal(refusal_cause::name_reused, top_,
+                ": " + std::to_string(paths.size()) + " newer znodes would be overwritten, such as " + paths.front() +
+                    "; nothing was changed. Move them away, or replace them with --overwrite");
 }
 
 }  // namespace troupe::subtrees

@@ -1,5 +1,5 @@
 #pragma once
-/// A subtree of a restored tree, which `troupe restore --path` and `troupe undelete` write into a running ensemble.
+/// A subtree of a restored tree, which `troupe undelete` writes into a running ensemble.
 
 #include "actors/operations/data/subtree_writer.hpp"
 #include "cluster/tree/database.hpp"
@@ -23,15 +23,12 @@ class earlier_subtree {
 
   bool empty() const { return znodes_.empty(); }
   bool contains(const std::string& path) const { return znodes_.contains(path); }
-  /// `remove_later`: deletes the znodes that the earlier state does not have.
-  /// The znodes move into the request.
-  write_request take_request(bool remove_later);
 
-  /// As take_request. Throws std::runtime_error if nothing would return, or nothing that lasts.
+  /// The znodes move into the request. Throws a refusal if nothing would return, or nothing that lasts.
   write_request undelete_request(const undelete_choices&);
   /// The newer znodes that the plan would overwrite without the operator's consent.
   std::vector<std::string> conflicts(const write_plan&, const undelete_choices&) const;
-  /// Throws std::runtime_error if there are any.
+  /// Throws a refusal if there are any.
   void require_no_conflict(const write_plan&, const undelete_choices&) const;
 
  private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "actors/operations/data/refusal.hpp"
 #include "actors/zkclient/client.hpp"
 #include "schema/sequence_counter.hpp"
 
@@ -10,8 +11,10 @@ namespace troupe::subtrees {
 
 namespace {
 
-[[noreturn]] void fail_counter(const std::string& path, const std::string& why) {
-  throw std::runtime_error(path + ": its sequence counter cannot be raised: " + why);
+constexpr auto counter_failure = ": its sequence counter cannot be raised: ";
+
+[[noreturn]] void fail_counter(const std::string& path, zk::err error) {
+  throw refusal(refusal_cause::request_failed, path, counter_failure + zkclient::text_of(error), error);
 }
 
 /// Creates and deletes a child so many times in one multi. No other client ever sees the child.
@@ -20,7 +23,7 @@ void send_passing_children(zkclient::znode_client& to, const std::string& path, 
   const auto child = (path == "/" ? path : path + "/") + std::string(sequence_child_prefix) + std::to_string(number);
   to.create_and_remove(child, times, [path](zk::err error) {
     // A container or a znode with a TTL may be gone already.
-    if (error != zk::err::ok && error != zk::err::no_node) fail_counter(path, zkclient::text_of(error));
+    if (error != zk::err::ok && error != zk::err::no_node) fail_counter(path, error);
   });
 }
 
@@ -31,7 +34,7 @@ std::map<std::string, std::int32_t> missing_steps(zkclient::znode_client& from,
   for (const auto& one : wanted) {
     from.exists(one.first, [&one, &missing](zk::err error, const zk::stat& stat) {
       if (error == zk::err::no_node) return;
-      if (error != zk::err::ok) fail_counter(one.first, zkclient::text_of(error));
+      if (error != zk::err::ok) fail_counter(one.first, error);
       const auto now = next_sequence_of(stat);
       if (now < one.second) missing[one.first] = one.second - now;
     });
@@ -56,9 +59,9 @@ void raise_sequence_counters(zkclient::znode_client& to, const std::map<std::str
   // ZooKeeper and older releases have counted one create. So has this release if the client may not set the ACL.
   for (const auto& [path, steps] : missing_steps(to, wanted)) {
     if (steps > most_counter_steps)
-      fail_counter(path, "it is " + std::to_string(steps) +
-                             " too low, and this server raises it only one at a time; run the command again with "
-                             "ADMIN permission on the znode, against a current release of Troupe");
+      throw std::runtime_error(path + counter_failure + "it is " + std::to_string(steps) +
+                               " too low, and this server raises it only one at a time; run the command again with "
+                               "ADMIN permission on the znode, against a current release of Troupe");
     constexpr std::size_t bytes_of_a_multi = 64 << 10;
     const auto at_once = static_cast<std::int32_t>(bytes_of_a_multi / (2 * path.size() + 128) + 1);
     for (auto left = steps; left > 0; left -= at_once) send_passing_children(to, path, 0, std::min(left, at_once));

@@ -50,8 +50,8 @@ subtree read_what_is_there(zkclient::znode_client& from, const std::string& top,
   return collect_subtree(from, top, nullptr, on_read);
 }
 
-std::runtime_error refused(const std::string& path, const std::string& doing, zk::err e) {
-  return std::runtime_error(path + ": cannot be " + doing + ": " + zkclient::text_of(e));
+refusal refused(const std::string& path, const std::string& doing, zk::err e) {
+  return {refusal_cause::request_failed, path, ": cannot be " + doing + ": " + zkclient::text_of(e), e};
 }
 
 void read_znode(zkclient::znode_client& from, const std::string& path, subtree& to) {

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "actors/operations/data/refusal.hpp"
 #include "actors/zkclient/permissions.hpp"
 #include "actors/zkclient/typed_client.hpp"
 #include "cluster/tree/walk.hpp"
@@ -35,6 +36,6 @@ subtree read_what_is_there(zkclient::znode_client&, const std::string& top,
 void read_znode(zkclient::znode_client&, const std::string& path, subtree& to);
 
 /// "PATH: cannot be DOING: reason".
-std::runtime_error refused(const std::string& path, const std::string& doing, zk::err);
+refusal refused(const std::string& path, const std::string& doing, zk::err);
 
 }  // namespace troupe::subtrees

@@ -190,9 +190,9 @@ class write_planner {
   write_plan result_;
 };
 
-std::runtime_error taken_by_ephemeral(const std::string& path) {
-  return std::runtime_error(path +
-                            ": exists already as an ephemeral znode; nothing was changed. End its session first");
+refusal taken_by_ephemeral(const std::string& path) {
+  return {refusal_cause::taken_by_ephemeral, path,
+          ": exists already as an ephemeral znode; nothing was changed. End its session first"};
 }
 
 void require_free_names(const write_plan& plan, zkclient::znode_client& to) {
@@ -212,9 +212,9 @@ void require_removable(const write_plan& plan, zkclient::znode_client& to) {
   for (const auto& path : plan.removals)
     to.exists(path, [path, removed = removed_children[path]](zk::err error, const zk::stat& stat) {
       if (error == zk::err::ok && stat.num_children > removed)
-        throw std::runtime_error(path +
-                                 ": cannot be deleted: it has ephemeral descendants, or new ones; nothing was changed. "
-                                 "Stop the clients that use it, or leave --delete out");
+        throw refusal(refusal_cause::has_other_children, path,
+                      ": cannot be deleted: it has ephemeral descendants, or new ones; nothing was changed. "
+                      "Stop the clients that use it, or leave --delete out");
     });
   to.wait();
 }
@@ -230,7 +230,9 @@ void require_current(const write_plan& plan, zkclient::znode_client& to) {
           std::pair(stat.version, stat.aversion) == plan.present.versions.at(path))
         return;
       if (stat.ephemeral_owner != 0) throw taken_by_ephemeral(path);
-      throw std::runtime_error(path + ": was written or deleted meanwhile; nothing was changed. Run the command again");
+      throw refusal(refusal_cause::changed_meanwhile, path,
+                    ": was written or deleted meanwhile; nothing was changed. Stop the clients that write it, and run "
+                    "the command again");
     });
   };
   for (const auto& write : plan.writes) check(write.first, false);
@@ -241,7 +243,8 @@ void require_current(const write_plan& plan, zkclient::znode_client& to) {
 void send_removal(const write_plan& plan, const std::string& path, zkclient::znode_client& to) {
   to.remove(path, plan.present.versions.at(path).first, [path](zk::err error) {
     if (error == zk::err::not_empty)
-      throw std::runtime_error(path + ": cannot be deleted: it has ephemeral descendants, or new ones");
+      throw refusal(refusal_cause::has_other_children, path,
+                    ": cannot be deleted: it has ephemeral descendants, or new ones");
     if (error != zk::err::ok && error != zk::err::no_node) throw refused(path, "deleted", error);
   });
 }

@@ -15,6 +15,18 @@ class invalid_request : public std::runtime_error {
   using runtime_error::runtime_error;
 };
 
+/// No base backup leads to the requested moment.
+class unreachable_moment : public invalid_request {
+ public:
+  using invalid_request::invalid_request;
+};
+
+/// Transactions from before the requested time follow a transaction from after it.
+class ambiguous_time : public invalid_request {
+ public:
+  using invalid_request::invalid_request;
+};
+
 /// The highest epoch that a repository or a data directory shows.
 struct known_epoch {
   epoch_t epoch = 0;

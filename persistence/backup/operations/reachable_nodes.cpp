@@ -127,7 +127,7 @@ void reachable_nodes::claim(node_id source) {
 lineage reachable_nodes::await_founding(const orders::order& given, bool sends) {
   if (sends) standing_[source_] = given;
   lineage founded;
-  await("the new history", [&] {
+  await("the new timeline", [&] {
     return repeat_orders([&](const orders::node_state& now) {
       if (now.id != source_) return true;
       founded = now.data.origin();

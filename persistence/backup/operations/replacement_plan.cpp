@@ -70,7 +70,7 @@ void require_one_current_history(const ensemble_survey& nodes, const node_state&
   const auto forks =
       nodes.ids_where([&](const node_state& node) { return conflicts(relate(node.offered(), newest.offered())); });
   if (!forks.empty() && choice != recovery_choice::repository)
-    throw invalid_request("the history of " + node_list_text(forks) + " differs from that of " +
+    throw invalid_request("the timeline of " + node_list_text(forks) + " differs from that of " +
                           node_list_text({newest.id}) +
                           ": each has writes that the other lacks. Nothing was changed; stop the nodes whose data you "
                           "do not want, and run this command on one of the others");

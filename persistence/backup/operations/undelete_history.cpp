@@ -41,35 +41,73 @@ std::string undo_hint(zxid_t first, const std::string& what, std::int64_t time_m
   return "\n--at=" + to_hex(first) + " undoes the deletion of " + what + " at " + utc_text(time_ms);
 }
 
+/// A copy may do without the newest base backup, as a restore does.
+bool older_backup_will_do(const undelete_request& request) {
+  return request.copies && (request.when.allow_gap || !request.base_name.empty() || !request.timeline.empty());
+}
+
 }  // namespace
 
 undelete_history::undelete_history(environment& env, undelete_request request)
     : env_(env),
       request_(std::move(request)),
       store_(env.repository()),
-      all_(without_marked_files(list_known_repository(env, request_.configured_data, false))) {
-  if (all_.bases.empty())
+      all_(without_marked_files(list_known_repository(env, request_.configured_data, older_backup_will_do(request_)))) {
+  if (all_.bases.empty() && !request_.copies)
     throw invalid_request("undelete: the repository has no base backup yet, or only corrupted ones");
 }
 
-void undelete_history::catch_up(running_ensemble& ensemble) {
+void undelete_history::catch_up(running_ensemble& ensemble) try {
+  if (request_.copies && !may_end_before_moment()) return;
   const auto committed = ensemble.committed_zxid();
   require_not_ahead_of(committed);
   const auto& zxid = request_.when.zxid;
-  if (zxid && *zxid >= committed)
+  if (zxid && *zxid > committed && request_.copies) return;
+  if (zxid && *zxid >= committed && !request_.copies)
     throw invalid_request("undelete: --at=" + to_hex(*zxid + 1) + " is in the future: the ensemble is at " +
                           to_hex(committed));
-  own_ = ensemble.log_own_transaction();
-  wait_for(zxid ? *zxid + 1 : committed, *own_, ensemble);
+  const auto own = ensemble.log_own_transaction();
+  wait_for(zxid ? std::min(*zxid + 1, committed) : committed, own, ensemble);
   // The wait also ends if another timeline appears in the repository.
   require_not_ahead_of(ensemble.committed_zxid());
+  own_ = own;
+} catch (const foreign_backups&) {
+  if (!request_.copies) throw;
 }
 
-undelete_plan undelete_history::plan(const progress& told) {
+undelete_plan undelete_history::plan(const progress& told) try {
+  if (request_.copies && !own_) return state_in_repository(told);
   if (const auto warning = store_.omit_backups_without_key(all_); !warning.empty()) env_.warn(warning);
   require_same_ensemble(own_.value());
   const auto& when = request_.when;
   return when.zxid || when.time_ms ? state_at(when, told) : undo_last_deletion(told);
+} catch (const foreign_backups&) {
+  if (!request_.copies) throw;
+  return state_in_repository(told);
+}
+
+/// For a copy: whether transactions from before the moment may still be waiting to be archived.
+bool undelete_history::may_end_before_moment() const try {
+  const auto& when = request_.when;
+  const auto leads_to_end = [&](const manifest& base) {
+    return (request_.base_name.empty() || base.name == request_.base_name) && all_.end_of(base) >= archived();
+  };
+  if (std::ranges::none_of(all_.bases, leads_to_end)) return false;
+  if (!request_.timeline.empty() && request_.timeline != timelines_of(all_).back().name) return false;
+  if (when.zxid) return *when.zxid > archived();
+  return when.time_ms && end_time_ms(store_, all_, coverage_of(all_).ranges.back()) <= *when.time_ms;
+} catch (const backup_error& e) {
+  if (e.kind() != problem_kind::damaged_backup && e.kind() != problem_kind::key_mismatch) throw;
+  return false;  // The restore fails at the same file, unless the moment comes first.
+}
+
+undelete_plan undelete_history::state_in_repository(const progress& told) const {
+  const ensemble_restore operation(env_, {.base_name = request_.base_name,
+                                          .when = request_.when,
+                                          .configured_data = request_.configured_data,
+                                          .timeline = request_.timeline});
+  auto made = operation.plan(told);
+  return {std::nullopt, std::move(made.point), std::move(made.restored)};
 }
 
 /// Returns once the history reaches `needed`. Waits for `own` too if it can arrive, because it identifies the ensemble.
@@ -87,7 +125,7 @@ void undelete_history::wait_for(zxid_t needed, const own_transaction& own, runni
   const auto advice = request_.data.empty() ? "on the machine of a node, --data=DATA-DIR reads the rest from its log"
                                             : "the transaction log in " + request_.data.string() +
                                                   " does not have the rest, so try another node's --data";
-  if (!request_.when.allow_gap) throw archive_gap(what + "; " + advice);
+  if (!request_.when.allow_gap) throw archive_lags(what + "; " + advice);
   env_.warn(what);
 }
 
@@ -120,7 +158,7 @@ undelete_plan undelete_history::undo_last_deletion(const progress& told) const {
     choices += undo_hint(below.first, std::to_string(below.znodes) + " of the znodes below " + path, below.last_ms);
   // Only the operator knows which deletion was the accident, and which a redeployment or ordinary work.
   if (found && !choices.empty())
-    throw std::runtime_error(path +
+    throw ambiguous_deletion(path +
                              " was created again, and has lost znodes since; nothing was changed. Choose a moment:" +
                              undo_hint(found->first, path + " itself", found->last_ms) + choices);
   if (found) {
@@ -131,15 +169,15 @@ undelete_plan undelete_history::undo_last_deletion(const progress& told) const {
     return planned;
   }
   const auto begins_ms = std::ranges::min_element(all_.bases, {}, &manifest::checkpoint)->checkpoint_ms;
-  throw std::runtime_error(path + " was not deleted since " + utc_text(begins_ms) +
-                           ", where the repository begins; name the deleted znode itself, or a moment with --at" +
-                           other_series_hint(all_, {}) + choices);
+  throw no_deletion(path + " was not deleted since " + utc_text(begins_ms) +
+                    ", where the repository begins; name the deleted znode itself, or a moment with --at" +
+                    other_series_hint(all_, {}) + choices);
 }
 
 undelete_plan undelete_history::state_at(const moment& when, const progress& told) const {
   auto in_archive = when;
   if (live_end_ != 0 && when.zxid) in_archive.zxid = std::min(*when.zxid, archived());
-  const auto base = choose_base(all_, "", in_archive);
+  const auto base = choose_base(all_, request_.base_name, in_archive);
   require_related_to_newest(all_, base);
   if (live_end_ != 0 && all_.end_of(base) == archived()) in_archive.allow_gap = true;
   auto restored = restore(store_, all_, base, in_archive, nullptr, told);
@@ -155,17 +193,19 @@ undelete_plan undelete_history::state_at(const moment& when, const progress& tol
       return !done || when.time_ms;
     });
   limit.require_unambiguous(restored->tree().zxid());
-  return {std::nullopt, base, std::move(restored)};
+  const restore_point point{.zxid = restored->tree().zxid(),
+                            .time_ms = restored->time_ms() != 0 ? restored->time_ms() : base.checkpoint_ms};
+  return {std::nullopt, point, std::move(restored)};
 }
 
 /// Another ensemble may have started a timeline in the repository, and its deletions and data are not ours.
 /// `committed` must be more recent than the listing.
 void undelete_history::require_not_ahead_of(zxid_t committed) const {
   if (archived() <= committed) return;
-  throw std::runtime_error("the repository ends at " + to_hex(archived()) + ", and the ensemble is only at " +
-                           to_hex(committed) +
-                           ": its newest backups are of another ensemble or timeline. Name this ensemble's "
-                           "repository, or use `troupe restore --path` with --to-zxid");
+  throw foreign_backups("the repository ends at " + to_hex(archived()) + ", and the ensemble is only at " +
+                        to_hex(committed) +
+                        ": its newest backups are of another ensemble or timeline. Name this ensemble's "
+                        "repository, or add --copy and --at to copy from those backups");
 }
 
 void undelete_history::require_same_ensemble(const own_transaction& own) const {
@@ -173,9 +213,9 @@ void undelete_history::require_same_ensemble(const own_transaction& own) const {
   const auto of_node = request_.data.empty() ? log_owner::unknown : owner_of(env_.open_node(request_.data), own);
   const auto of_archive = owner_of(store_, all_, own);
   if (of_node == log_owner::another_ensemble || of_archive == log_owner::another_ensemble)
-    throw std::runtime_error((of_node == log_owner::another_ensemble ? request_.data.string() : "the repository") +
-                             " is of another ensemble or timeline than " + request_.servers +
-                             "; check --server. To copy between ensembles, use `troupe restore --path`");
+    throw foreign_backups((of_node == log_owner::another_ensemble ? request_.data.string() : "the repository") +
+                          " is of another ensemble or timeline than " + request_.servers +
+                          "; check --server. To copy between ensembles, add --copy");
   if (of_node == log_owner::unknown && of_archive == log_owner::unknown)
     env_.warn("cannot confirm that the repository belongs to the ensemble at " + request_.servers +
               "; on the machine of a running node, --data=DATA-DIR checks that");
@@ -200,7 +240,7 @@ bool undelete_history::node_log_reaches(zxid_t zxid) {
 
 void undelete_history::read_node_log(const std::function<bool(const log_record&)>& f) const {
   if (live_end_ != 0 && !node_log(env_.open_node(request_.data)).read(archived(), live_end_, f))
-    throw std::runtime_error(request_.data.string() + ": its transaction log was trimmed meanwhile; try again");
+    throw node_log_trimmed(request_.data.string() + ": its transaction log was trimmed meanwhile; try again");
 }
 
 /// A gap could hide a later deletion, or the beginning of the one that was found. Only zxids show that a gap lies before a

@@ -2,6 +2,8 @@
 /// `troupe undelete`: finds the earlier state in the repository, followed by the transaction log of a node on this machine.
 
 #include "persistence/backup/operations/deletion_search.hpp"
+#include "persistence/backup/operations/ensemble_restore.hpp"
+#include "persistence/backup/operations/undelete_errors.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
 
@@ -25,11 +27,15 @@ struct undelete_request {
   std::filesystem::path configured_data;  ///< as for list_known_repository
   std::string servers;                    ///< names the ensemble in messages
   std::int64_t wait_ms = 0;               ///< for the log archive
+  /// The backups may be of another ensemble or timeline, and no moment means their end.
+  bool copies = false;
+  std::string base_name{};  ///< of a copy, as in restore_request
+  std::string timeline{};   ///< likewise
 };
 
 struct undelete_plan {
-  std::optional<deletion> undone;  ///< nothing if the request names a moment
-  manifest base;
+  std::optional<deletion> undone;  ///< nothing if the request names a moment, or copies
+  restore_point point;
   std::unique_ptr<replay> earlier;
 };
 
@@ -44,6 +50,8 @@ class undelete_history {
   undelete_plan plan(const progress& = no_progress);
 
  private:
+  bool may_end_before_moment() const;
+  undelete_plan state_in_repository(const progress& told) const;
   void wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble);
   deletion_search search_deletions(const progress& told) const;
   undelete_plan undo_last_deletion(const progress& told) const;
@@ -60,8 +68,8 @@ class undelete_history {
   undelete_request request_;
   store& store_;
   contents all_;
-  std::optional<own_transaction> own_;
-  zxid_t live_end_ = 0;  ///< 0: the node's log is not used
+  std::optional<own_transaction> own_;  ///< nothing: a copy reads only the repository
+  zxid_t live_end_ = 0;                 ///< 0: the node's log is not used
 };
 
 }  // namespace troupe::backup

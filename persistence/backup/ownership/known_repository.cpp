@@ -93,8 +93,8 @@ manifest choose_base(const contents& all, const std::string& name, const moment&
   for (const auto& gap : coverage_of(all, when.known_archived).gaps)
     if (when.zxid && *when.zxid > gap.after && (gap.resumes == 0 || *when.zxid < gap.resumes))
       throw archive_gap(gap.refusal());
-  throw invalid_request("no backup reaches that moment; `troupe backup list` prints the restorable time ranges" +
-                        other_series_hint(all, when));
+  throw unreachable_moment("no backup reaches that moment; `troupe backup list` prints the restorable time ranges" +
+                           other_series_hint(all, when));
 }
 
 }  // namespace troupe::backup

@@ -105,7 +105,7 @@ void require_related_to_newest(const contents& all, const manifest& base) {
   if (relate(lineage_of(base), lineage_of(newest)) != relation::foreign) return;
   throw persistence::storage_error("the backup " + base.name + " is of another ensemble (history " +
                                    history_id_text(base.history) +
-                                   "), which used the repository earlier; `troupe restore --path` can copy from it");
+                                   "), which used the repository earlier; `troupe undelete --copy` can copy from it");
 }
 
 }  // namespace troupe::backup

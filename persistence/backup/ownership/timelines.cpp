@@ -35,8 +35,8 @@ std::string other_series_hint(const contents& all, const moment& when) {
   std::string hint;
   for (const auto& other : all.each_series())
     if (const auto base = choose(other, when); base && other.series != all.series)
-      hint = ". The history has forked, and `troupe restore --timeline=" + timeline_name_of(*base) +
-             "` reads the other branch";
+      hint = ". The repository has another timeline, and `troupe restore --timeline=" + timeline_name_of(*base) +
+             "` reads it";
   return hint;
 }
 

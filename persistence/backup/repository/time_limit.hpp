@@ -24,12 +24,12 @@ class time_limit {
   /// very mistake that the restore is to undo.
   void require_unambiguous(zxid_t restored) const {
     if (last_earlier_ <= restored) return;
-    throw invalid_request("the time " + utc_text(*time_ms_) +
-                          " is ambiguous, because a leader's clock went back: the transaction after " +
-                          to_hex(restored) + " has a later time, but " + to_hex(last_earlier_) +
-                          " does not. Compare them with `troupe log`, and name a zxid: --to-zxid=" +
-                          to_hex(last_earlier_) + " if a clock was ahead, or --to-zxid=" + to_hex(restored) +
-                          " if a clock was behind (for undelete: --at with the next zxid)");
+    throw ambiguous_time("the time " + utc_text(*time_ms_) +
+                         " is ambiguous, because a leader's clock went back: the transaction after " +
+                         to_hex(restored) + " has a later time, but " + to_hex(last_earlier_) +
+                         " does not. Compare them with `troupe log`, and name a zxid: --to-zxid=" +
+                         to_hex(last_earlier_) + " if a clock was ahead, or --to-zxid=" + to_hex(restored) +
+                         " if a clock was behind (for undelete: --at with the next zxid)");
   }
 
  private:

@@ -24,6 +24,7 @@
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/backup/process_id.hpp"
+#include "tools/commands/backup/short_help.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
@@ -307,6 +308,7 @@ run_command add_backup(CLI::App& app) {
   auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");
   for (auto* one : {pruning, initializing})
     one->add_flag("--dry-run", options->dry_run, "only prints what would change");
+  for (auto* one : {now, listing, verifying, pruning, initializing}) shorten_help(*one, {"--data", "--all", "--keep"});
   auto* serving = add_service(*command, *service);
   return [=] {
     if (*serving) backup_service::run(*service);

@@ -8,6 +8,7 @@
 #include "actors/backup/backup_repository.hpp"
 #include "base/clock.hpp"
 #include "base/hex.hpp"
+#include "tools/commands/backup/watched_repository.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/time_argument.hpp"
@@ -50,6 +51,13 @@ std::filesystem::path scratch_of(const backup_place& place) {
   } catch (const persistence::storage_error&) {
     return place.node->data_dir;
   }
+}
+
+std::unique_ptr<backup::target> open_watched_files(const backup_place& place, bool read_only) {
+  const auto notice = "the backup repository" + (place.how_to_skip.empty() ? "" : ". " + place.how_to_skip);
+  const wait_notice waiting(notice);
+  return std::make_unique<watched_repository>(
+      backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop, read_only), notice);
 }
 
 void add_repository_options(CLI::App& command, backup_place& to, const std::string& alias) {
@@ -147,7 +155,9 @@ void complete(backup_place& place, ensemble_options& ensemble) {
 backup::store open_store(const backup_place& place, bool read_only) {
   check_s3_options(place.config);
   try {
-    auto opened = backup_service::open_repository(place.config, scratch_of(place), was_told_to_stop, read_only);
+    std::optional<backup::secret> key;
+    if (!place.config.key_file.empty()) key = backup::read_secret(place.config.key_file);
+    backup::store opened(open_watched_files(place, read_only), std::move(key));
     if (place.allow_unencrypted) opened.allow_unencrypted();
     opened.share_with_node(place.configured_data());
     return opened;
@@ -157,7 +167,7 @@ backup::store open_store(const backup_place& place, bool read_only) {
 }
 
 void warn_of_retention(const backup_place& place) {
-  const auto files = backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop, true);
+  const auto files = open_watched_files(place, true);
   if (const auto warning = files->retention_warning(); !warning.empty()) complain(warning);
 }
 

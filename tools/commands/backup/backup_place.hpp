@@ -19,6 +19,7 @@ struct backup_place {
   std::optional<node_config> node;  ///< what that file says
   backup_config config;
   bool allow_unencrypted = false;
+  std::string how_to_skip;  ///< the advice if the repository does not answer; empty: the command needs it
 
   bool is_named() const { return !source.empty() || config.on(); }
   std::filesystem::path configured_data() const { return node ? node->data_dir : std::filesystem::path(); }

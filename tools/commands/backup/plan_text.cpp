@@ -74,7 +74,7 @@ void print_restore_plan(const backup::replacement_input& now, const backup::anno
             << (undoes_writes ? "the later transactions, at least up to " + to_hex(plan.lost_until)
                               : "any later write");
   if (!plan.of_other_history.empty())
-    std::cout << "; the different history of " << node_list_text(plan.of_other_history);
+    std::cout << "; the different timeline of " << node_list_text(plan.of_other_history);
   if (!plan.restored.replaced.empty())
     std::cout << "; anything else that only the present data of " << node_list_text({now.here.id}) << " has";
   std::cout << "; all sessions and ephemeral znodes.\nThe present files move to DATA-DIR/before-TIME.\n";
@@ -82,10 +82,10 @@ void print_restore_plan(const backup::replacement_input& now, const backup::anno
     std::cout << "To keep what only the nodes have, name a later moment, such as --to-zxid=" << to_hex(plan.lost_until)
               << ".\n";
   if (undoes_writes) std::cout << "Restart all clients afterwards: caches such as Curator's keep the undone values.\n";
-  if (undoes_writes && plan.replaces_serving && point.continued_from.empty())
-    std::cout
-        << "Consider --path=/ --delete in place of --replace first. It writes the old values as new transactions,\n"
-           "so sessions, locks and caches stay valid.\n";
+  if (undoes_writes && plan.replaces_serving)
+    std::cout << "Consider `troupe undelete / --delete --at=" << to_hex(point.zxid + 1)
+              << "` first, with the writing clients stopped.\n"
+                 "It writes the old values as new transactions, so sessions, locks and caches stay valid.\n";
   if (now.nodes.absent.size() == now.nodes.absent.count(now.here.id)) return;
   if (has_followers)
     std::cout << "The unreachable nodes join when they start without data, or after `touch DATA-DIR/resync`. Otherwise "

@@ -11,6 +11,7 @@
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/backup/plan_text.hpp"
 #include "tools/commands/backup/running_nodes.hpp"
+#include "tools/commands/backup/short_help.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/progress_bar.hpp"
@@ -120,10 +121,13 @@ backup::replacement_input survey_peers(backup::environment& env, const backup_pl
   };
   if (!place.node || std::ranges::none_of(targets, is_own)) return {};
   running_nodes channel(*place.node);
-  return backup::replacement(env, channel, {backup::replacement_kind::recover_stopped}).survey();
+  backup::replacement operation(env, channel, {backup::replacement_kind::recover_stopped});
+  return survey_with_notice(operation);
 }
 
-int recover_directories(const recover_options& o) {
+int recover_directories(recover_options& o) {
+  o.place.how_to_skip =
+      "If it is lost, name only the directories: --data=DATA-DIR --use=data, without a configuration or --repository";
   command_environment env(o.place);
   backup::recovery operation(env,
                              {o.data, o.into, o.in_place, o.choice, o.place.configured_data(), false, o.ignore_lease});
@@ -186,14 +190,16 @@ bool has_node_process(const std::filesystem::path& data) {
   return false;
 }
 
-int recover_running_nodes(const recover_options& o, const node_config& node) {
+int recover_running_nodes(recover_options& o, const node_config& node) {
   if (!node.peer_address)
     throw std::runtime_error(
         "this standalone node runs, and needs no quorum. Nothing was changed; see `troupe restore`");
+  o.place.how_to_skip =
+      "If it is lost, and the unreachable nodes are down, --use=data --ignore-lease recovers without it";
   command_environment env(o.place);
   running_nodes channel(node);
   backup::replacement operation(env, channel, {backup::replacement_kind::recover_running, o.choice, o.ignore_lease});
-  const auto& now = operation.survey();
+  const auto& now = survey_with_notice(operation);
   print_surveyed_nodes(now.nodes);
   print_recovery_plan(now, operation.plan());
   if (!o.dry_run) {
@@ -235,7 +241,7 @@ run_command add_recover(CLI::App& app) {
       app.add_subcommand("recover",
                          "Recovers from the permanent loss of a quorum. With the configuration file of a\n"
                          "running node: prints a plan with what is lost, asks, and makes the reachable nodes\n"
-                         "the ensemble. For stopped nodes: --data, with --in-place or --into.");
+                         "the ensemble. --help-all has the options for stopped nodes.");
   command->add_option("--data", options->data, "the data-dir of a stopped node, intact or corrupted; repeatable")
       ->type_name("DATA-DIR")
       ->allow_extra_args(false);
@@ -259,6 +265,7 @@ run_command add_recover(CLI::App& app) {
   command->add_flag("--ignore-lease", options->ignore_lease,
                     "recovers at once, although the repository shows that the other nodes may be alive");
   command->add_flag("--dry-run", options->dry_run, "only prints the plan");
+  shorten_help(*command, {"--use", "--ignore-lease"});
   return [options] { return recover(*options); };
 }
 

@@ -1,4 +1,4 @@
-/// `troupe restore`: a backup becomes the data of an ensemble or of named directories, or a subtree of it returns.
+/// `troupe restore`: a backup becomes the data of an ensemble or of named directories.
 
 #include <iostream>
 #include <memory>
@@ -13,12 +13,14 @@
 #include "tools/commands/backup/plan_text.hpp"
 #include "tools/commands/backup/restore_directory.hpp"
 #include "tools/commands/backup/running_nodes.hpp"
+#include "tools/commands/backup/short_help.hpp"
+#include "tools/commands/backup/undelete_command.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/common/time_argument.hpp"
-#include "tools/commands/data/subtree_restore.hpp"
+#include "tools/commands/common/wait_notice.hpp"
 
 namespace troupe::tools {
 
@@ -35,6 +37,7 @@ struct restore_options {
   bool replace = false, dry_run = false, remove = false, allow_gap = false, drill = false, once = false;
   bool yes = false;
   bool ignore_lease = false;
+  undelete_options subtree;
 };
 
 backup::moment moment_of(const restore_options& o) {
@@ -97,6 +100,7 @@ void await_session(backup::environment& env, const node_source& node) {
   ensemble_options own;
   own.node = node;
   const auto options = own.connection();
+  const wait_notice waiting("the restored node to open a session; see its server log");
   const auto due_ms = env.now_ms() + backup::reachable_nodes::default_timeout_ms / 5;
   for (;; env.sleep_ms(backup::reachable_nodes::poll_ms)) {
     try {
@@ -116,7 +120,7 @@ void restore_ensemble(backup::environment& env, const restore_options& o, const 
   backup::replacement operation(
       env, channel,
       {.kind = backup::replacement_kind::restore, .ignore_lease = o.ignore_lease, .replace_serving = o.replace});
-  const auto& now = operation.survey();
+  const auto& now = survey_with_notice(operation);
   print_surveyed_nodes(now.nodes);
   auto request = restore_request_of(o);
   request.logs = with_earlier_data({node.data_dir});
@@ -141,19 +145,19 @@ void restore_ensemble(backup::environment& env, const restore_options& o, const 
               << "\non the machine of each other voter, or empty its data directory. Empty those of the observers.\n";
 }
 
-void restore_subtree(const restore_options& o, backup::restore_plan plan) {
-  print_restore_shortfall(plan.point);
-  subtrees::earlier_subtree earlier(plan.restored->take_tree(), o.path);
-  plan.restored.reset();
-  const auto moment = moment_text(plan.point.zxid, plan.point.time_ms);
-  if (earlier.empty()) throw usage_error(o.path + ": there is no such znode in the backup as of " + moment);
-  std::cout << "Transaction " << zxid_text(plan.point.zxid) << " is included.\n";
-  std::cout << o.path << " as of " << moment << ":\n";
-  const auto server = o.ensemble.connection();
-  const auto writes = plan_on(server, earlier.take_request(o.remove));
-  print_changes(writes);
-  if (!o.dry_run) execute_on(server, writes);
-  print_totals(writes, o.dry_run);
+/// `restore --path` is the former spelling of `undelete --copy --overwrite`.
+undelete_options as_undelete(const restore_options& o) {
+  auto out = o.subtree;
+  out.request.path = o.path;
+  out.request.when = moment_of(o);
+  out.request.copies = true;
+  out.request.base_name = o.name;
+  out.request.timeline = o.timeline;
+  out.remove = o.remove;
+  out.overwrite = true;
+  out.dry_run = o.dry_run;
+  out.yes = o.yes;
+  return out;
 }
 
 /// `blank`: a node has started on the directory, but has never been part of an ensemble.
@@ -228,13 +232,14 @@ int restore_command(restore_options& o) {
   const bool is_ensemble = !is_subtree && o.into.empty() && o.ensemble.is_named();
   if (!is_ensemble && o.into.empty() != is_subtree)
     throw usage_error(
-        "restore: give --config-file=FILE or --zoo-cfg=FILE to restore the ensemble; or give either --into=DATA-DIR to "
-        "found a new ensemble, or --server=HOST:PORT --path=/a to restore a subtree into a running ensemble. A "
+        "restore: give either --config-file=FILE or --zoo-cfg=FILE to restore the ensemble, or --into=DATA-DIR to "
+        "found a new ensemble. `troupe undelete` restores a subtree into a running ensemble. A "
         "single node needs no restore: start it with an empty data directory, and it copies from the others");
   if (is_subtree ? o.replace : o.remove)
-    throw usage_error("restore: --delete is for a subtree (--path), and --replace for whole nodes");
+    throw usage_error("restore: --delete is for a subtree (`troupe undelete`), and --replace for whole nodes");
   if (is_subtree && o.path.empty())
     throw usage_error("restore: --path=/a is missing; name the subtree to restore, or / for the whole tree");
+  if (is_subtree) return undelete(o.place, o.ensemble, as_undelete(o));
   try {
     command_environment env(o.place);
     if (is_ensemble) {
@@ -242,9 +247,7 @@ int restore_command(restore_options& o) {
       return std::cout.flush() ? 0 : 1;
     }
     const backup::ensemble_restore operation(env, restore_request_of(o));
-    if (is_subtree)
-      restore_subtree(o, plan_restore(operation));
-    else if (o.dry_run)
+    if (o.dry_run)
       print_dry_run(plan_restore(operation));
     else
       restore_nodes(o, operation);
@@ -318,7 +321,9 @@ run_command add_restore(CLI::App& app) {
                          "Restores an ensemble from a backup. Run it on the machine of one voter, with its\n"
                          "--config-file or --zoo-cfg: it prints a plan and asks, and the other nodes follow.");
   command->add_flag("--dry-run", options->dry_run, "only prints what would be restored, and what would be lost");
-  add_path_option(*command, options->path, "restores only this subtree, by writes to the running ensemble");
+  add_path_option(*command, options->path, "the same as `troupe undelete PATH --copy --overwrite`");
+  add_catch_up_options(*command, options->subtree);
+  for (const auto* name : {"--data", "--wait"}) command->get_option(name)->needs("--path");
   command->add_flag("--delete", options->remove, "with --path: deletes the znodes that are not in the backup");
   command->add_flag("--replace", options->replace,
                     "also replaces nodes that serve; with --into, the data of a stopped node.\n"
@@ -329,14 +334,12 @@ run_command add_restore(CLI::App& app) {
                     "restores at once, although the repository or a fence shows that unreachable nodes may serve");
   command->option_defaults()->group("The repository (default: that of the configuration)");
   add_place_options(*command, options->place, options->ensemble, "--from");
-  for (auto* option : command->get_options())
-    if (option->get_name().starts_with("--s3-")) option->group("A repository in S3");
-  group_options(*command, "Options", {"--config-file", "--zoo-cfg"});
   group_options(*command, "Other ways to name the ensemble",
                 {"--server", "--dir", "--set", "--property", "--as-started"});
   group_options(*command, "Logging in, for --path",
                 {"--auth", "--sasl", "--kerberos", "--jaas", "--tls-ca", "--tls-certificate"});
   add_directory_options(*command, *options);
+  shorten_help(*command, {"--to-time", "--to-zxid", "--replace", "--into", "--drill"});
   return [options] { return restore_command(*options); };
 }
 

@@ -11,6 +11,7 @@
 #include "persistence/directory/pause.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/progress_bar.hpp"
+#include "tools/commands/common/wait_notice.hpp"
 
 namespace troupe::tools {
 
@@ -91,8 +92,16 @@ void running_nodes::while_paused(const std::function<void(const backup::ordered_
       return backup::on_this_machine(file_.data_dir, {}, told).replace(write);
     });
   };
-  const persistence::paused_node paused(file_.data_dir);
+  const auto paused = [this] {
+    const wait_notice waiting("the node to release " + file_.data_dir.string() + "; see its server log");
+    return persistence::paused_node(file_.data_dir);
+  }();
   work({file_.data_dir, file_.membership(), replace});
+}
+
+const backup::replacement_input& survey_with_notice(backup::replacement& operation) {
+  const wait_notice waiting("the nodes to answer, and for an election to end");
+  return operation.survey();
 }
 
 void require_owner_rights(const node_config& config) {

@@ -3,6 +3,7 @@
 
 #include "actors/config/configuration.hpp"
 #include "persistence/backup/operations/reachable_nodes.hpp"
+#include "persistence/backup/operations/replacement.hpp"
 
 namespace troupe::tools {
 
@@ -26,5 +27,7 @@ class running_nodes final : public backup::node_channel {
 
 /// Throws usage_error unless this user may replace the node's data.
 void require_owner_rights(const node_config&);
+
+const backup::replacement_input& survey_with_notice(backup::replacement&);
 
 }  // namespace troupe::tools

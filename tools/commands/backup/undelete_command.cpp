@@ -1,5 +1,7 @@
 /// `troupe undelete`: a subtree as it was just before its deletion, or before another transaction, into the running ensemble.
 
+#include "tools/commands/backup/undelete_command.hpp"
+
 #include <unistd.h>
 
 #include <cerrno>
@@ -12,26 +14,26 @@
 #include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
-#include "persistence/backup/operations/undelete_history.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/plan_text.hpp"
 #include "tools/commands/backup/process_id.hpp"
+#include "tools/commands/backup/short_help.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/time_argument.hpp"
+#include "tools/commands/common/wait_notice.hpp"
 #include "tools/commands/data/subtree_restore.hpp"
 
 namespace troupe::tools {
 
 namespace {
 
-struct undelete_options {
+struct undelete_arguments {
   backup_place place;
   ensemble_options ensemble;
-  std::string path, at;
-  std::filesystem::path data;
-  unsigned wait_s = 30;
-  bool dry_run = false, remove = false, yes = false, allow_gap = false, overwrite = false;
+  std::string at;
+  undelete_options options;
 };
 
 class connected_ensemble final : public backup::running_ensemble {
@@ -61,15 +63,11 @@ class connected_ensemble final : public backup::running_ensemble {
   client client_;
 };
 
-/// Just before the transaction or the time of --at; neither is set without that option.
-backup::moment moment_before(const undelete_options& o) {
-  backup::moment when;
-  when.allow_gap = o.allow_gap;
-  if (o.at.starts_with("0x"))
-    when.zxid = parse_zxid(o.at) - 1;
-  else if (!o.at.empty())
-    when.time_ms = parse_time_argument(o.at, system_clock_ms()).first_ms - 1;
-  return when;
+void set_moment_before(const std::string& at, backup::moment& when) {
+  if (at.starts_with("0x"))
+    when.zxid = parse_zxid(at) - 1;
+  else if (!at.empty())
+    when.time_ms = parse_time_argument(at, system_clock_ms()).first_ms - 1;
 }
 
 void print_left_out(const backup::deletion& found, const subtrees::earlier_subtree& earlier) {
@@ -81,30 +79,38 @@ void print_left_out(const backup::deletion& found, const subtrees::earlier_subtr
                 << to_hex(znode.zxid) << "\n";
 }
 
-subtrees::earlier_subtree find_earlier_subtree(const undelete_options& o) {
-  const auto server = o.ensemble.connection();
-  command_environment env(o.place);
-  backup::undelete_history history(env, {o.path, moment_before(o), o.data, o.place.configured_data(), server.servers,
-                                         std::int64_t{o.wait_s} * 1000});
+subtrees::earlier_subtree find_earlier_subtree(const backup_place& place, const client_options& server,
+                                               const backup::undelete_request& request) {
+  const auto& path = request.path;
+  command_environment env(place);
+  backup::undelete_history history(env, request);
   while_showing("waiting for the log archive", [&] {
     connected_ensemble ensemble(server);
+    const wait_notice waiting(
+        "the log archive to reach the ensemble. On the machine of a node, --data=DATA-DIR reads the latest "
+        "transactions at once; --wait=0 skips the wait");
     history.catch_up(ensemble);
   });
   const auto plan = with_progress("reading the backup", [&](const auto& told) { return history.plan(told); });
   if (const auto& found = plan.undone)
-    std::cout << o.path << " was deleted by session " << to_hex(found->session) << " at "
+    std::cout << path << " was deleted by session " << to_hex(found->session) << " at "
               << moment_text(found->last, found->last_ms)
               << (found->first == found->last ? "" : ", beginning with " + moment_text(found->first, found->first_ms))
               << "\n";
-  const auto time_ms = plan.earlier->time_ms() != 0 ? plan.earlier->time_ms() : plan.base.checkpoint_ms;
-  std::cout << o.path << " as of " << moment_text(plan.earlier->tree().zxid(), time_ms) << ":\n";
-  subtrees::earlier_subtree earlier(plan.earlier->take_tree(), o.path);
+  print_restore_shortfall(plan.point);
+  const auto moment = moment_text(plan.point.zxid, plan.point.time_ms);
+  subtrees::earlier_subtree earlier(plan.earlier->take_tree(), path);
+  if (request.copies && earlier.empty())
+    throw usage_error(path + ": there is no such znode in the backup as of " + moment);
+  if (request.copies) std::cout << "Transaction " << to_hex(plan.point.zxid) << " is included.\n";
+  std::cout << path << " as of " << moment << ":\n";
   if (plan.undone) print_left_out(*plan.undone, earlier);
   return earlier;
 }
 
 bool operator_agrees() {
-  std::cout << "Write this to the ensemble? [y/N] " << std::flush;
+  std::cout << "Stop the clients that write these znodes first, because the changes are not one transaction.\n"
+            << "Write this to the ensemble? [y/N] " << std::flush;
   std::string answer;
   return std::getline(std::cin, answer) && (answer == "y" || answer == "yes");
 }
@@ -118,17 +124,40 @@ bool has_readable_log(const std::filesystem::path& data_dir) {
   return false;
 }
 
-int undelete(undelete_options& o) {
-  if (!tree::valid_path(o.path)) throw usage_error("'" + o.path + "' is not a path; one looks like /app/config");
-  if (!o.ensemble.is_named())
+int undelete_command(undelete_arguments& given) {
+  auto& request = given.options.request;
+  if (!tree::valid_path(request.path))
+    throw usage_error("'" + request.path + "' is not a path; one looks like /app/config");
+  if (!given.ensemble.is_named())
     throw usage_error(
         "undelete: --server=HOST:PORT is missing: the running ensemble (or --config-file, --zoo-cfg, --dir)");
-  complete(o.place, o.ensemble);
-  if (o.data.empty() && o.place.node && has_readable_log(o.place.node->data_dir)) o.data = o.place.node->data_dir;
-  if (!o.data.empty()) take_free_process_id(o.data);
-  auto earlier = find_earlier_subtree(o);
-  const subtrees::undelete_choices choices{!o.at.empty(), o.remove, o.overwrite};
-  const auto server = o.ensemble.connection();
+  complete(given.place, given.ensemble);
+  set_moment_before(given.at, request.when);
+  return undelete(given.place, given.ensemble, given.options);
+}
+
+void add_copy_options(CLI::App& command, backup::undelete_request& to) {
+  auto* copy = command.add_flag("--copy", to.copies,
+                                "also accepts the backups of another ensemble or timeline; without --at, restores\n"
+                                "the last state that they have");
+  command.add_option("--timeline", to.timeline, "the timeline, as `troupe backup list` prints it")
+      ->type_name("NAME")
+      ->needs(copy);
+}
+
+}  // namespace
+
+int undelete(const backup_place& place, const ensemble_options& ensemble, undelete_options o) try {
+  const auto server = ensemble.connection();
+  auto& request = o.request;
+  request.configured_data = place.configured_data();
+  request.servers = server.servers;
+  request.wait_ms = std::int64_t{o.wait_s} * 1000;
+  if (request.data.empty() && place.node && has_readable_log(place.node->data_dir)) request.data = place.node->data_dir;
+  if (!request.data.empty()) take_free_process_id(request.data);
+  auto earlier = find_earlier_subtree(place, server, request);
+  const bool names_moment = request.copies || request.when.zxid || request.when.time_ms;
+  const subtrees::undelete_choices choices{names_moment, o.remove, o.overwrite};
   const auto plan = plan_on(server, earlier.undelete_request(choices));
   print_changes(plan);
   for (const auto& path : earlier.conflicts(plan, choices))
@@ -140,39 +169,41 @@ int undelete(undelete_options& o) {
   if (!o.dry_run) execute_on(server, plan);
   print_totals(plan, o.dry_run);
   return std::cout.flush() ? 0 : 1;
+} catch (const backup::archive_gap& e) {
+  throw backup::archive_gap(std::string(e.what()) + "\nnothing was changed; --allow-gap uses what is there");
 }
 
-}  // namespace
+void add_catch_up_options(CLI::App& command, undelete_options& to) {
+  command
+      .add_option("--data", to.request.data,
+                  "the data-dir of a running node, for transactions that are not archived yet (that of the\n"
+                  "configuration file)")
+      ->type_name("DATA-DIR");
+  command.add_option("--wait", to.wait_s, "without a node's log: how long to wait for the log archive (30)")
+      ->type_name("SECONDS");
+}
 
 run_command add_undelete(CLI::App& app) {
-  auto options = std::make_shared<undelete_options>();
+  auto given = std::make_shared<undelete_arguments>();
+  auto* options = &given->options;
   auto* command = app.add_subcommand("undelete",
                                      "Restores a znode and its subtree into the running ensemble, as they were just\n"
                                      "before their last deletion, or before a bad write.");
-  command->add_option("path", options->path, "the znode, such as /app")->required();
-  command->add_option("--at", options->at, "restores the state just before this zxid or time, instead of the deletion")
+  command->add_option("path", options->request.path, "the znode, such as /app")->required();
+  command->add_option("--at", given->at, "restores the state just before this zxid or time, instead of the deletion")
       ->type_name("ZXID|TIME");
-  add_place_options(*command, options->place, options->ensemble);
-  command
-      ->add_option("--data", options->data,
-                   "the data-dir of a running node, for transactions that are not archived yet (that of the\n"
-                   "configuration file)")
-      ->type_name("DATA-DIR");
-  command->add_option("--wait", options->wait_s, "without a node's log: how long to wait for the log archive (30)")
-      ->type_name("SECONDS");
-  command->add_flag("--allow-gap", options->allow_gap, "continues even if transactions are missing from the history");
+  add_place_options(*command, given->place, given->ensemble);
+  add_catch_up_options(*command, *options);
+  add_copy_options(*command, options->request);
+  command->add_flag("--allow-gap", options->request.when.allow_gap,
+                    "continues even if transactions are missing from the backups");
   command->add_flag("--delete", options->remove, "also deletes the znodes in the subtree that were created since");
   command->add_flag("--overwrite", options->overwrite,
                     "replaces znodes that were created again since; --delete implies it");
   command->add_flag("--dry-run", options->dry_run, "only prints what would change");
   command->add_flag("--yes", options->yes, "does not ask for confirmation on a terminal");
-  return [options] {
-    try {
-      return undelete(*options);
-    } catch (const backup::archive_gap& e) {
-      throw backup::archive_gap(std::string(e.what()) + "\nnothing was changed; --allow-gap uses what is there");
-    }
-  };
+  shorten_help(*command, {"--at", "--delete", "--server"});
+  return [given] { return undelete_command(*given); };
 }
 
 }  // namespace troupe::tools

@@ -1,5 +1,5 @@
 #pragma once
-/// Brings a subtree of a running ensemble back to an earlier state, for `troupe restore --path` and `troupe undelete`.
+/// Writes a subtree into a running ensemble, for `troupe import` and `troupe undelete`.
 
 #include "actors/operations/data/subtree_writer.hpp"
 #include "tools/commands/common/common_options.hpp"
