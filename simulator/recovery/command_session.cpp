@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/operations/data/refusal.hpp"
 #include "schema/expiring.hpp"
 #include "schema/limit_errors.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -133,7 +134,9 @@ std::int32_t command_session::missing(const zk::acl_list& acl, std::int32_t need
 }
 
 void command_session::require(const std::string& path, const zk::acl_list& acl, std::int32_t needed) {
-  if (missing(acl, needed) != 0) throw std::runtime_error(path + ": its ACL does not give you the permission");
+  if (missing(acl, needed) != 0)
+    throw subtrees::refusal(subtrees::refusal_cause::request_failed, path, ": its ACL does not give you the permission",
+                            zk::err::no_auth);
 }
 
 void command_session::require(const std::string& path, std::int32_t needed) {

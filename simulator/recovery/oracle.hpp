@@ -32,6 +32,8 @@ class oracle {
  public:
   oracle(world& w, ensemble& e) : world_(w), nodes_(e) {}
 
+  std::unique_ptr<tree::database> tree_at(zxid_t) const;
+
   // ---- loss_as_announced
   void require_tree(const tree::database&, zxid_t announced) const;
   void require_point(const backup::moment& asked, const backup::restore_point&, const backup::contents& before) const;
@@ -61,7 +63,6 @@ class oracle {
   void require_agreement(const std::string& check_error, const std::string& start_error, bool corrupted) const;
 
  private:
-  std::unique_ptr<tree::database> tree_at(zxid_t) const;
   void wrong_loss(const std::string& what) const { world_.breach("loss_as_announced", what); }
 
   world& world_;

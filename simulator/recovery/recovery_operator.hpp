@@ -8,6 +8,8 @@
 
 namespace troupe::sim {
 
+class undelete_oracle;
+
 class recovery_operator {
  public:
   /// `step` advances the world. `before_new_ensemble` is called while the old ensemble still counts.
@@ -37,7 +39,7 @@ class recovery_operator {
 
   // ---- undelete.cpp
   void undelete();
-  void write_back(const tree::database& earlier, const std::string& top);
+  void write_back(const tree::database& earlier, const backup::undelete_request&, undelete_oracle&);
 
   // ---- disasters.cpp
   void check();

@@ -1,10 +1,11 @@
-/// `undelete`, which writes into the running ensemble beside its clients.
+/// `undelete` and `restore --path`, which write into the running ensemble beside its clients.
 
 #include <algorithm>
 
 #include "schema/flat_message.hpp"
 #include "simulator/recovery/command_session.hpp"
 #include "simulator/recovery/recovery_operator.hpp"
+#include "simulator/recovery/undelete_oracle.hpp"
 
 namespace troupe::sim {
 
@@ -13,39 +14,40 @@ namespace {
 /// Stands in for the first session of `undelete`, with the last transaction of any client.
 class observed_ensemble final : public backup::running_ensemble {
  public:
-  observed_ensemble(const observer& seen, command_machine& machine) : seen_(seen), machine_(machine) {}
+  observed_ensemble(const observer& seen, command_machine& machine, undelete_oracle& judge)
+      : seen_(seen), machine_(machine), judge_(judge) {}
   zxid_t committed_zxid() override { return seen_.last_committed(); }
   backup::own_transaction log_own_transaction() override {
+    judge_.on_catch_up();
     const auto& all = seen_.committed();
     const auto session = wire::flat_message(all.back().payload).get<wire::Transaction>().getSession();
     if (session == 0) return {0, all.back().zxid, all.back().zxid};  // as for a client that may not write
     return {session, all[all.size() - 2].zxid, all.back().zxid};
   }
-  void idle_ms(std::int64_t duration) override { machine_.sleep_ms(duration); }
+  void idle_ms(std::int64_t duration) override {
+    machine_.sleep_ms(duration);
+    judge_.on_wait();
+  }
   std::int64_t monotonic_ms() override { return machine_.now_ms(); }
 
  private:
   const observer& seen_;
   command_machine& machine_;
+  undelete_oracle& judge_;
 };
 
-std::map<std::string, zxid_t> last_deletions(const log_records& history) {
-  std::map<std::string, zxid_t> found;
-  for (const auto& record : history) {
-    wire::flat_message message(record.payload);
-    const auto transaction = message.get<wire::Transaction>();
-    if (transaction.getTimeMs() == 0) continue;  // No log has the transaction that begins a restored ensemble.
-    for (const auto change : transaction.getChanges())
-      if (change.isDelete()) found[std::string(wire::view(change.getPath()))] = record.zxid;
-  }
-  return found;
-}
-
-bool is_refused_write(const std::string& error) {
-  const auto reasons = {zk::err::system_error, zk::err::quota_exceeded, zk::err::session_expired,
-                        zk::err::no_children_for_ephemerals};
-  return error.ends_with("read: " + zkclient::text_of(zk::err::no_auth)) ||
-         std::ranges::any_of(reasons, [&](zk::err reason) { return error.ends_with(zkclient::text_of(reason)); });
+/// Names a transaction since the start of the range, by zxid or by time, and returns it. The latest ones are not archived yet.
+std::optional<zxid_t> choose_moment(const log_records& history, const backup::restorable_range& range,
+                                    random_stream& chance, backup::moment& when) {
+  const auto first = std::ranges::lower_bound(history, range.first, {}, &log_record::zxid);
+  const auto count = static_cast<std::size_t>(history.end() - first);
+  if (count < 2) return std::nullopt;
+  const auto& chosen = history[history.size() - 2 - (chance.one_in(2) ? 0 : chance.draw(count - 1))];
+  if (chance.one_in(3))
+    when.zxid = chosen.zxid;
+  else
+    when.time_ms = std::max(range.first_ms, backup::time_of(chosen));
+  return chosen.zxid;
 }
 
 }  // namespace
@@ -56,57 +58,54 @@ void recovery_operator::undelete() {
   const auto deleted = *std::next(deletions.begin(), static_cast<std::ptrdiff_t>(chance_.draw(deletions.size())));
   command_machine machine(world_, chance_());
   machine.store = repository_.inspect();
-  const auto& leader = nodes_.at(nodes_.leader());
+  auto& leader = nodes_.at(nodes_.leader());
   backup::undelete_request request;
   request.path = deleted.first;
   request.wait_ms = 500;
   if (chance_.one_in(2) && !leader.damaged) request.data = mount_node(machine, leader.id);
-  const auto boot = leader.boot;
+  std::optional<zxid_t> moment;
+  if (chance_.one_in(2))
+    moment =
+        choose_moment(nodes_.watch().committed(), backup::coverage_of(listing()).ranges.back(), chance_, request.when);
+  request.copies = moment && !chance_.one_in(3);
+  undelete_oracle judge(world_, nodes_, repository_, request, moment.value_or(deleted.second), leader);
   const auto command = [&] {
+    judge.on_start();
     backup::undelete_history history(machine, request);
-    observed_ensemble running(nodes_.watch(), machine);
+    observed_ensemble running(nodes_.watch(), machine, judge);
     history.catch_up(running);
     const auto plan = history.plan();
-    oracle_.require_deletion(plan, deleted.first, deleted.second);
-    write_back(plan.earlier->tree(), deleted.first);
+    judge.require_state(plan);
+    if (request.copies) world_.count("restore of a path");
+    write_back(plan.earlier->tree(), request, judge);
   };
-  run("undelete", machine, command, [&](const std::string& error) {
-    if (mentions(error, {"znodes in /zookeeper are not restored"})) return deleted.first.starts_with("/zookeeper/");
-    if (mentions(error, {"has lost znodes since"}))
-      return std::ranges::any_of(last_deletions(nodes_.watch().committed()), [&](const auto& later) {
-        return later.first.starts_with(deleted.first + "/") && later.second >= deleted.second;
-      });
-    if (mentions(error, {"gap in the log archive"})) return saw_gap_;
-    if (mentions(error, {"was not deleted since", "no backup reaches", "lacks transactions in between"}))
-      return deleted.second <= backup::coverage_of(listing()).ranges.back().first;
-    return is_refused_write(error) || !leader.up || leader.boot != boot ||
-           mentions(error, {"the repository ends at", "trimmed meanwhile", "the connection is lost",
-                            "beside another writer", "or was ephemeral", "an empty container", "would be overwritten",
-                            "as an ephemeral znode", "ephemeral descendants", "its ACL does not give you"});
-  });
+  run("undelete", machine, command,
+      [&](const std::string&) { return judge.is_justified(std::current_exception(), saw_gap_); });
 }
 
-void recovery_operator::write_back(const tree::database& earlier, const std::string& top) {
+void recovery_operator::write_back(const tree::database& earlier, const backup::undelete_request& asked,
+                                   undelete_oracle& judge) {
+  const auto& top = asked.path;
   command_session session(world_, nodes_.doors(), step_, [this] { count_request(); });
   subtrees::undelete_choices choices;
   choices.remove_later = chance_.one_in(4);
-  choices.overwrite = chance_.one_in(2);
-  subtrees::earlier_subtree subtree(earlier, top);
-  const auto request = subtree.undelete_request(choices);
-  session.connect(nodes_.any_node(chance_));
-  session.exists("/", [](zk::err, const zk::stat&) {});
-  const auto begun_at = session.last_zxid();
+  choices.overwrite = chance_.one_in(2) || asked.copies;
+  choices.names_moment = asked.when.zxid || asked.when.time_ms;
+  auto begun_at = earlier.zxid();
   try {
+    subtrees::earlier_subtree subtree(earlier, top);
+    const auto request = subtree.undelete_request(choices);
+    session.connect(nodes_.any_node(chance_));
+    session.exists("/", [](zk::err, const zk::stat&) {});
+    begun_at = session.last_zxid();
     const auto plan = subtrees::plan_write(session, session, request);
     subtree.require_no_conflict(plan, choices);
     subtrees::execute(plan, session);
     oracle_.require_undeleted({earlier, top, choices, plan, begun_at, session.written()});
     if (!session.written().empty()) world_.count("undelete writes");
-  } catch (const std::runtime_error& e) {
-    const auto root = top.substr(0, top.find('/', 1));
-    const auto is_near = [&](const std::string& path) { return path.starts_with(root); };
-    if (std::ranges::none_of(oracle_.changed_since(begun_at, session.written()), is_near)) throw;
-    throw std::runtime_error(std::string("beside another writer: ") + e.what());
+  } catch (const subtrees::refusal& refused) {
+    judge.on_refusal(refused, earlier, choices, begun_at, session.written());
+    throw;
   }
 }
 

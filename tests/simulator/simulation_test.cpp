@@ -216,6 +216,7 @@ TEST_CASE("over some hundred seeds every kind of fault fires") {
                                 "two operators recover at once",
                                 "command killed",
                                 "undelete writes",
+                                "restore of a path",
                                 "check finds corrupt members",
                                 "time passes in a step of the worker",
                                 "log archived at a graceful stop",

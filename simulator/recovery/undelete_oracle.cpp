@@ -1,0 +1,214 @@
+#include "simulator/recovery/undelete_oracle.hpp"
+
+#include <algorithm>
+
+#include "base/hex.hpp"
+#include "cluster/members/members_record.hpp"
+#include "cluster/tree/path.hpp"
+#include "schema/expiring.hpp"
+#include "schema/flat_message.hpp"
+
+namespace troupe::sim {
+
+namespace {
+
+bool lies_below(const std::string& path, const std::string& top) { return path.starts_with(top + "/"); }
+
+bool has_ephemeral_at(const tree::database& tree, const std::string& path) {
+  const auto* found = tree.find(path);
+  return found != nullptr && tree.stat_of(*found).ephemeral_owner != 0;
+}
+
+bool restricts_anonymous(const tree::database& tree, const std::string& path) {
+  const auto* found = tree.find(path);
+  return found != nullptr && !subtrees::line_of(tree, path, *found).acl.empty();
+}
+
+bool any_in_subtree(const tree::database& tree, const std::string& top,
+                    const std::function<bool(const std::string&)>& holds) {
+  bool found = false;
+  tree::walk(tree, top, [&](const std::string& path, const tree::znode&) { found = found || holds(path); });
+  return found;
+}
+
+/// The trees on which a refusal to write must be based.
+struct write_facts {
+  const tree::database& earlier;
+  const tree::database& before;
+  std::set<std::string> contested;  ///< other clients have changed these znodes since `before`
+
+  bool is_contested_below(const std::string& top) const {
+    return std::ranges::any_of(contested, [&](const std::string& path) { return lies_below(path, top); });
+  }
+
+  bool was_emptied_container(const std::string& top) const {
+    const auto* found = earlier.find(top);
+    const auto lasts = [&](const std::string& path) { return path != top && !has_ephemeral_at(earlier, path); };
+    return found != nullptr && tree::database::owner_of(*found) == container_owner &&
+           !any_in_subtree(earlier, top, lasts);
+  }
+
+  bool has_reused_name(const std::string& top) const {
+    return any_in_subtree(earlier, top, [&](const std::string& path) {
+      const auto* now = before.find(path);
+      return contested.contains(path) || (now != nullptr && before.stat_of(*now).czxid > earlier.zxid());
+    });
+  }
+
+  bool explains_error(const std::string& path, zk::err error) const {
+    // These depend on the server's limits and on time, and not on the command's plan.
+    if (error == zk::err::system_error || error == zk::err::quota_exceeded || error == zk::err::session_expired)
+      return true;
+    const auto parent = path == "/" ? path : std::string(tree::parent_of(path));
+    if (contested.contains(path) || contested.contains(parent)) return true;
+    return error == zk::err::no_auth && (restricts_anonymous(before, path) || restricts_anonymous(earlier, path));
+  }
+
+  bool justify(const subtrees::refusal& refused, const subtrees::undelete_choices& choices) const {
+    using cause = subtrees::refusal_cause;
+    const auto& path = refused.path;
+    switch (refused.cause) {
+      case cause::kept_by_server:
+        return lies_below(path, "/zookeeper");
+      case cause::absent_then:
+        return !choices.remove_later && (earlier.find(path) == nullptr || has_ephemeral_at(earlier, path));
+      case cause::emptied_container:
+        return !choices.names_moment && was_emptied_container(path);
+      case cause::name_reused:
+        return !choices.overwrite && !choices.remove_later && has_reused_name(path);
+      case cause::taken_by_ephemeral:
+        return has_ephemeral_at(before, path) || contested.contains(path);
+      case cause::has_other_children:
+        return choices.remove_later &&
+               (is_contested_below(path) ||
+                any_in_subtree(before, path, [&](const std::string& one) { return has_ephemeral_at(before, one); }));
+      case cause::changed_meanwhile:
+        return contested.contains(path);
+      case cause::request_failed:
+        return explains_error(path, refused.error);
+    }
+    return false;
+  }
+};
+
+}  // namespace
+
+std::map<std::string, zxid_t> last_deletions(const log_records& history) {
+  std::map<std::string, zxid_t> found;
+  for (const auto& record : history) {
+    wire::flat_message message(record.payload);
+    const auto transaction = message.get<wire::Transaction>();
+    if (transaction.getTimeMs() == 0) continue;  // No log has the transaction that begins a restored ensemble.
+    for (const auto change : transaction.getChanges())
+      if (change.isDelete()) found[std::string(wire::view(change.getPath()))] = record.zxid;
+  }
+  return found;
+}
+
+undelete_oracle::undelete_oracle(world& w, ensemble& e, memory_repository& repository,
+                                 const backup::undelete_request& request, zxid_t target, node& source)
+    : world_(w),
+      nodes_(e),
+      repository_(repository),
+      request_(request),
+      target_(target),
+      source_(source),
+      source_boot_(source.boot) {}
+
+void undelete_oracle::on_start() {
+  committed_at_start_ = nodes_.watch().last_committed();
+  archived_at_start_ = archive_end();
+  archive_lags_ = false;
+}
+
+void undelete_oracle::on_catch_up() { needed_ = nodes_.watch().last_committed(); }
+
+void undelete_oracle::on_wait() {
+  archive_lags_ = archive_end() < (request_.when.zxid ? target_ + 1 : needed_);
+  source_lags_ = request_.data.empty() || is_source_disturbed() || source_.on_disk.durable().state().last < needed_;
+}
+
+void undelete_oracle::on_refusal(const subtrees::refusal& refused, const tree::database& earlier,
+                                 const subtrees::undelete_choices& choices, zxid_t begun_at,
+                                 const std::set<zxid_t>& written) {
+  const auto before = oracle_.tree_at(nodes_.history_up_to(begun_at).empty() ? earlier.zxid() : begun_at);
+  refusal_holds_ =
+      write_facts{earlier, *before, oracle_.changed_since(before->zxid(), written)}.justify(refused, choices);
+}
+
+void undelete_oracle::require_state(const backup::undelete_plan& plan) const {
+  const auto& when = request_.when;
+  if (!when.zxid && !when.time_ms) return oracle_.require_deletion(plan, request_.path, target_);
+  oracle_.require_tree(plan.earlier->tree(), when.zxid.value_or(plan.point.zxid));
+  if (when.zxid) return;
+  const auto& history = nodes_.watch().committed();
+  const auto next = std::ranges::upper_bound(history, plan.point.zxid, {}, &log_record::zxid);
+  const auto ends = "the state of a subtree is that of " + to_hex(plan.point.zxid);
+  if (next != history.end() && next->zxid <= committed_at_start_ && backup::time_of(*next) <= *when.time_ms)
+    world_.breach("loss_as_announced", ends + ", without " + to_hex(next->zxid) + " from before the requested time");
+  if (plan.point.time_ms > *when.time_ms) world_.breach("loss_as_announced", ends + ", from after the requested time");
+}
+
+bool undelete_oracle::is_justified(const std::exception_ptr& failure, bool saw_gap) const try {
+  std::rethrow_exception(failure);
+} catch (const subtrees::refusal&) {
+  return refusal_holds_;
+} catch (const zkclient::connection_lost&) {
+  return true;  // Only the simulator's own session throws this, when it has got no reply.
+} catch (const backup::archive_lags&) {
+  return archive_lags_ && (source_lags_ || has_source_trimmed());
+} catch (const backup::node_log_trimmed&) {
+  return has_source_trimmed();
+} catch (const backup::archive_gap&) {
+  return saw_gap || is_before_last_range();
+} catch (const backup::no_deletion&) {
+  return is_before_last_range();
+} catch (const backup::unreachable_moment&) {
+  return is_before_last_range();
+} catch (const backup::ambiguous_deletion&) {
+  return has_later_deletion_below();
+} catch (const backup::ambiguous_time&) {
+  return is_time_ambiguous();
+} catch (const std::runtime_error&) {
+  return !request_.data.empty() && is_source_disturbed();
+}
+
+zxid_t undelete_oracle::archive_end() const {
+  const auto all = repository_.inspect().list_readable();
+  return all.bases.empty() ? 0 : all.end_of(all.bases.back());
+}
+
+bool undelete_oracle::is_before_last_range() const {
+  const auto range = backup::coverage_of(repository_.inspect().list_readable()).ranges.back();
+  const auto& when = request_.when;
+  if (when.time_ms) return *when.time_ms < range.first_ms;
+  return when.zxid ? target_ < range.first : target_ <= range.first;
+}
+
+bool undelete_oracle::has_later_deletion_below() const {
+  return std::ranges::any_of(last_deletions(nodes_.watch().committed()), [&](const auto& later) {
+    return lies_below(later.first, request_.path) && later.second >= target_;
+  });
+}
+
+bool undelete_oracle::is_time_ambiguous() const {
+  bool has_passed = false;
+  for (const auto& record : nodes_.watch().committed()) {
+    const auto time_ms = backup::time_of(record);
+    if (time_ms > request_.when.time_ms.value_or(INT64_MAX))
+      has_passed = true;
+    else if (has_passed && time_ms != 0 && !members::read_members(record))
+      return true;
+  }
+  return false;
+}
+
+bool undelete_oracle::is_source_disturbed() const {
+  return !source_.up || source_.boot != source_boot_ || source_.damaged;
+}
+
+bool undelete_oracle::has_source_trimmed() const {
+  return is_source_disturbed() || source_.on_disk.durable().state().base > archived_at_start_;
+}
+
+}  // namespace troupe::sim
