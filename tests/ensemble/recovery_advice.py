@@ -1,0 +1,117 @@
+"""After a disaster, the commands and `troupe status` lead an operator back to the data that clients wrote."""
+
+import pathlib
+import re
+import shlex
+import subprocess
+
+import harness
+from careless_commands import CarelessTest
+from status_reads import wait_for_finding, wait_for_status
+
+VOTERS = (1, 2, 3)
+
+
+class WipedVoters(CarelessTest):
+    def boot_voters_without_their_standby(self):
+        e = self.begin(4)
+        self.reconfig(1, joining=f"server.4={e.peer_address(4)}:{e.peer_port(4) + 100}:observer")
+        self.create(4, "/only-on-the-standby")
+        e.stop(4)
+        self.lose(*VOTERS)
+        for node in *VOTERS, 4:
+            file = pathlib.Path(e.path(node, "node.conf"))
+            file.write_text(file.read_text().replace("{id = 4,", '{id = 4, role = "observer",'))
+        e.start(*VOTERS)
+        e.wait_for_service(*VOTERS)
+        return e
+
+    def follow_the_standby(self):
+        e = self.ensemble
+        e.start(4)
+        status = wait_for_status(self.file(4), lambda now: "only copy" in str(now["findings"]), "the standby knows of the new ensemble")
+        first = status["findings"][0]["remedies"][0]
+        # Voters without a transaction stop serving, unless they write their founding record before they hear the standby.
+        if "--dry-run" in first["command"]:
+            e.tool(*shlex.split(first["command"].replace("--dry-run", "--yes"))[1:])
+        else:
+            self.assertIn("Stop nodes 1, 2 and 3", first["text"])
+            e.stop(*VOTERS)
+            for node in VOTERS:
+                subprocess.run(re.sub(r"node-[123]/", f"node-{node}/", first["command"]), shell=True, check=True)
+            e.tool(*shlex.split(first["text"].split("`")[1])[1:], "--yes")
+            e.start(*VOTERS)
+        e.wait_for_service(*VOTERS, 4)
+        self.check_one_tree((*VOTERS, 4), "/only-on-the-standby")
+
+    def test_a_standby_keeps_its_data_beside_a_tree_that_no_client_wrote(self):
+        e = self.boot_voters_without_their_standby()
+        # The leader stops serving when it hears the standby. Another voter must be the one to win the next election.
+        e.stop(3)
+        e.wait_for_service(1, 2)
+        e.start(3)
+        e.wait_for_service(3)
+        self.follow_the_standby()
+
+    def test_the_remedy_leaves_no_second_tree_after_a_client_has_written(self):
+        self.boot_voters_without_their_standby()
+        self.create(1, "/on-the-empty-tree")
+        self.follow_the_standby()
+
+
+class Restores(CarelessTest):
+    def test_status_leads_from_a_total_loss_to_a_restore_and_to_new_backups(self):
+        e = self.begin_with_backups(1)
+        self.lose(1)
+        e.start(1)
+        self.create(1, "/on-the-empty-tree")
+        status = wait_for_status(self.file(1), lambda now: "--take-over" in str([one["remedies"] for one in now["findings"]]),
+                                 "status knows of the backups and of the write")
+        command = shlex.split(status["findings"][0]["remedies"][0]["command"])[1:]
+        self.assertIn("Plan: restore", e.tool(*command))
+        command.remove("--dry-run")
+        # The former lease lasts until this test ends it, or for as long as a node waits at most.
+        lease = self.repository / "lease.json"
+        lease.write_text("")
+        e.tool(*command, "--yes")
+        self.assertEqual(wait_for_finding(self.file(1), "backup-paused")["severity"], "warning")
+        lease.unlink()
+        self.archive(1, "/archived/again")
+        wait_for_status(self.file(1), lambda now: now["state"] == "healthy", "the backups have resumed")
+
+    def test_a_node_does_not_offer_its_data_from_before_a_restore_after_a_resync(self):
+        e = self.begin_with_backups()
+        moment = f"--to-zxid={self.client(1).exists('/archived').czxid:#x}"
+        self.archive(1, "/undone")
+        e.tool("restore", self.file(1), moment, "--replace", "--yes")
+        self.create(1, "/after-the-restore")
+        e.stop(2, 3)
+        for node in 2, 3:
+            pathlib.Path(e.data(node), "resync").touch()
+        e.start(2, 3)
+        self.assertNotIn(", in before-", e.tool("recover", self.file(1), "--yes", "--use=data"))
+        self.check_one_tree((1, 2, 3), "/after-the-restore")
+
+
+class LostRepository(CarelessTest):
+    def test_recover_names_the_options_that_skip_a_repository_that_hangs(self):
+        e = self.begin(2)
+        self.create(1, "/kept")
+        self.lose(2)
+        hangs = self.scratch() / "hangs"
+        hangs.touch()
+        repository = [f"--{verb}=while test -e {hangs}; do sleep 0.1; done; false" for verb in ("put", "get", "list", "remove")]
+        printed = self.scratch() / "printed"
+        with printed.open("w") as out, subprocess.Popen([harness.EXECUTABLE, "recover", self.file(1), *repository, "--use=data", "--dry-run"],
+                                                        stdout=out, stderr=out):
+            try:
+                e.wait_for(lambda: "still waiting for the backup repository" in printed.read_text(), "recover reports its wait")
+                self.assertIn("--use=data --ignore-lease", printed.read_text())
+                e.tool("recover", self.file(1), *repository, "--use=data", "--ignore-lease", "--yes")
+            finally:
+                hangs.unlink()
+        self.assertIn("/kept", self.tree_of(1))
+
+
+if __name__ == "__main__":
+    harness.main()
