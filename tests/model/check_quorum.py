@@ -140,6 +140,8 @@ FIVE_VOTERS = InstanceSearch(nodes=5, founders=5, faults=3, max_records=2)
 COPIES = InstanceSearch(fault_kinds=Replacement.COPY)
 EARLIER = InstanceSearch(fault_kinds=Replacement.EMPTY | Replacement.EARLIER, max_records=4)
 MACHINES_RETURN = InstanceSearch(late_return=True, writes=2, max_records=4)
+# No address keeps an empty caller away from the old machines, so nothing is assumed about whom it meets.
+EMPTY_CALLERS = InstanceSearch(not_assumed=InstanceAssumption.OLD_HALF_MEETS_NO_REPLACEMENTS)
 
 EARLY_FIVE = EarlySearch(nodes=5)
 EARLY_OBSERVER = EarlySearch(nodes=4, observer=True)
@@ -171,6 +173,7 @@ SAFE = {
     "instances-four": FOUR_VOTERS,
     "instances-copies": THREE_VOTERS.but(machines=3, fault_kinds=EMPTY_OR_COPY),
     "instances-change": InstanceSearch(founders=2, changes=1, faults=1),
+    "empty-callers-three": EMPTY_CALLERS.but(writes=1),
     "files-agree": FileSearch(),
     "early-commit-three": EarlySearch(),
     "early-commit-five": EARLY_FIVE.but(records=1),
@@ -195,9 +198,10 @@ SAFE_LONG = {
     "long-instances-copies": THREE_VOTERS.but(faults=3, fault_kinds=EMPTY_OR_COPY, max_records=3),
     "long-instances-four": FOUR_VOTERS.but(faults=2, fault_kinds=EMPTY_OR_COPY, max_records=8),
     "long-earlier-directories": EARLIER.but(faults=4),
-    "long-instances-five": FIVE_VOTERS,
+    "long-instances-five": FIVE_VOTERS.but(not_assumed=EMPTY_CALLERS.not_assumed),
     "long-instances-shrink": THREE_VOTERS.but(changes=1),
     "long-instances-grow": InstanceSearch(nodes=4, changes=1, faults=1),
+    "long-empty-callers-three": EMPTY_CALLERS.but(machines=3, faults=3),
     "long-early-commit-three": EarlySearch(records=3),
     "long-early-commit-five": EARLY_FIVE,
     "long-early-commit-observer": EARLY_OBSERVER,
@@ -233,6 +237,7 @@ FAILING = {
     "limit-outdated-quorum": Counterexample(COPIES.but(not_assumed=InstanceAssumption.OLD_COPIES_ARE_NO_QUORUM,
                                                        writes=1)),
     "limit-old-half": Counterexample(TWO_VOTERS.but(not_assumed=InstanceAssumption.OLD_HALF_MEETS_NO_REPLACEMENTS)),
+    "empty-callers-four": Counterexample(EMPTY_CALLERS.but(nodes=4, founders=4, faults=4, max_records=2), "is lost"),
     "without-bound-discovery": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.BOUND_DISCOVERY)),
     "without-bound-commit": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.BOUND_COMMIT)),
     "without-committed-table": Counterexample(THREE_VOTERS.but(left_out=InstanceSafeguard.COMMITTED_TABLE)),
