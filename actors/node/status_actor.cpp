@@ -56,8 +56,17 @@ void update_start_record(status::deployment& deployed, const start_flags& flags,
   spdlog::warn(fmt::format("`troupe status` cannot name the command that restarts this node: {}", e.what()));
 }
 
-zab::membership followed_list(const msg::listed_members& file) {
-  return file.members.from_file ? file.members : zab::membership{};
+/// Turning on members-from-file asks for the file's list, so it counts as an edit. Turning off reconfig in a zoo.cfg asks for no
+/// change: ZooKeeper would have written every reconfig into that file.
+zab::membership tracked_list(const msg::listed_members& file, const status::deployment& deployed) {
+  return file.members.from_file || deployed.is_zoo_cfg ? file.members : zab::membership{};
+}
+
+/// With reconfig on, releases up to 0.6.0 stored the fingerprint of an empty list, which says nothing about the file.
+std::optional<std::string> stored_fingerprint(const environment& env, const status::deployment& deployed) {
+  const auto stored = env.listed_fingerprint();
+  const bool is_of_no_list = stored == members::edit_detector(0, {}, {}).take_fingerprint();
+  return deployed.is_zoo_cfg && is_of_no_list ? std::nullopt : stored;
 }
 
 }  // namespace
@@ -105,7 +114,7 @@ status_actor::status_actor(caf::actor_config& cfg, caf::execution_unit* host, no
       events_(stats.events),
       deployed_(std::move(deployed)),
       listed_(file.members),
-      edits_(config_.id, followed_list(file), env.listed_fingerprint()),
+      edits_(config_.id, tracked_list(file, deployed_), stored_fingerprint(env, deployed_)),
       tracker_(config_.ensemble) {}
 
 caf::behavior status_actor::make_behavior() {
@@ -135,9 +144,10 @@ void status_actor::on_replication_state(msg::replication_state& now) {
 
 void status_actor::on_reload(const msg::listed_members& file) {
   listed_ = file.members;
-  edits_.on_reload(followed_list(file));
+  edits_.on_reload(tracked_list(file, deployed_));
   // `troupe member sync` marks an unchanged file as edited.
-  if (const auto stored = env_.listed_fingerprint(); stored == "") edits_ = {config_.id, followed_list(file), stored};
+  if (const auto stored = env_.listed_fingerprint(); stored == "")
+    edits_ = {config_.id, tracked_list(file, deployed_), stored};
   // An edit that only catches up with the membership must be over before the operator's next `troupe member`.
   if (local_) compare_file(*local_);
 }

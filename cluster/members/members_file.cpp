@@ -43,8 +43,10 @@ edit_detector::edit_detector(node_id self, zab::membership listed, const std::op
   on_reload(std::move(listed));
 }
 
+/// A list that is not followed has a fingerprint too, so that following the same list later is not an edit.
 void edit_detector::on_reload(zab::membership listed) {
   const auto before = std::exchange(fingerprint_, fingerprint_of(listed));
+  if (!listed.from_file) listed = {};
   file_.edited = !listed.members.empty() && (file_.edited || fingerprint_ != before);
   file_.listed = std::move(listed);
 }

@@ -215,7 +215,14 @@ finding outdated_members(const ensemble_view& view, node_id id) {
   found.remedies.back().step = {action::update_members_file, {id}};
   auto files = followed_files(view);
   for (auto& file : files) file.edited = file.node == id;
-  if (plan_of(view, files).next.members.empty()) return found;
+  const auto agreed = plan_of(view, files).next;
+  if (agreed.members.empty()) return found;
+  std::vector<node_id> without_vote;
+  for (const auto& one : agreed.members)
+    if (agreed.votes(one.id) && !view.members.votes(one.id)) without_vote.push_back(one.id);
+  if (!without_vote.empty())
+    found.summary +=
+        ". The files agree on a vote for " + nodes_text(without_vote) + ", but the ensemble has not given it";
   found.remedies.push_back({"If the files are right, apply them.", node_commands(view, id).for_node("member sync")});
   return found;
 }

@@ -10,6 +10,7 @@ namespace {
 /// "12o3": the voters 1 and 3, and the observer 2.
 zab::membership nodes_named(std::string_view text) {
   zab::membership list{{}, {}, 1};
+  list.from_file = true;
   for (const char letter : text) {
     if (letter == 'o')
       list.members.back().observer = true;
@@ -130,6 +131,16 @@ TEST_CASE("an edit lasts across restarts until the membership is equal to it, an
   third.on_reload(nodes_named("12"));
   third.on_reload(nodes_named("1234"));
   CHECK(third.file().edited);
+}
+
+TEST_CASE("following a list that was ignored so far is an edit only if the list has changed") {
+  auto ignored = nodes_named("123");
+  ignored.from_file = false;
+  edit_detector before(1, ignored, "");
+  CHECK(before.file().listed.members.empty());
+  const auto stored = before.take_fingerprint();
+  CHECK_FALSE(edit_detector(1, nodes_named("123"), stored).file().edited);
+  CHECK(edit_detector(1, nodes_named("1234"), stored).file().edited);
 }
 
 TEST_CASE("the stored fingerprint of a list stays the same from release to release") {
