@@ -17,6 +17,7 @@
 #include "persistence/repair/healing.hpp"
 #include "schema/jute.hpp"
 #include "simulator/clients/users.hpp"
+#include "simulator/node_start.hpp"
 
 namespace troupe::sim {
 
@@ -425,7 +426,7 @@ void ensemble::start(node_id id) {
   auto errors = n.on_disk.errors();
   try {
     persistence::adopt_next_data(file.data_dir, files);
-    plan = plan_start(file, persistence::read_directory(file.data_dir, files));
+    plan = prepare_start(world_, n.on_disk, file);
     opened = open_storage(n.on_disk, shrunk(plan.storage));
   } catch (const persistence::lone_voter_refusal& e) {
     return correct_lone_file(n, e.what());

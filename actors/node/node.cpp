@@ -37,6 +37,7 @@
 #include "actors/node/port_mover.hpp"
 #include "actors/node/service_manager.hpp"
 #include "actors/node/signals.hpp"
+#include "actors/node/start_data.hpp"
 #include "actors/node/startup.hpp"
 #include "actors/node/status_actor.hpp"
 #include "actors/node/supervisor.hpp"
@@ -389,6 +390,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
              void (*start_again)()) {
   auto past = settle_orders(given);
   if (!past) return 0;
+  prepare_data(given);
   if (given.mirrors()) recopy_if_requested(given);
   const auto zookeeper_zxid = refuse_stale_import(given);
   auto plan = plan_start(with_start_addresses(given), persistence::read_directory(given.data_dir));

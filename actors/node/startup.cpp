@@ -24,10 +24,50 @@ bool is_lone_clone(const node_config& file, const zab::membership& usable, const
          own.host != "127.0.0.1";
 }
 
+bool returns_to_member(const node_config& file, const persistence::directory_state& found,
+                       const standalone_past& past) {
+  if (!past.set_aside || past.set_aside->mark->is_lone_clone()) return false;
+  const auto& before = *past.set_aside;
+  if (!*before.members) return false;
+  const auto listed = file.membership();
+  const auto earlier = before.earlier_file->value_or(zab::membership{});
+  // Under a file with only new addresses, the clone is meant to grow into an ensemble of its own.
+  const bool lists_original =
+      zab::shares_address(listed, earlier) || zab::shares_address(listed, before.members->value());
+  const auto& ancestors = found.history->ancestors;
+  const bool is_parent =
+      *before.ensemble_id == 0 || (!ancestors.empty() && ancestors.front().id == *before.ensemble_id);
+  if (past.is_unwritten && lists_original && is_parent) return true;
+  // Files that were never copied, and are back at the member's address, were not a clone, whatever clients wrote.
+  const auto* own = earlier.find(file.id);
+  return !*found.is_copy && !*before.is_copy && own != nullptr && own->address == listed.find(file.id)->address &&
+         zab::shares_address(listed, earlier);
+}
+
+data_change change_after_standalone(const node_config& file, const persistence::directory_state& found,
+                                    const standalone_past& past) {
+  if (!leaves_standalone(file, found)) return data_change::none;
+  if (found.mark->is_lone_clone())
+    return returns_to_member(file, found, past) ? data_change::return_to_member : data_change::none;
+  return past.is_unwritten ? data_change::start_empty : data_change::none;
+}
+
 }  // namespace
 
-start_plan plan_start(node_config file, const persistence::directory_state& found) {
-  start_plan plan{std::move(file), {}};
+bool leaves_standalone(const node_config& file, const persistence::directory_state& found) {
+  if (file.membership().quorum({file.id}) || !found.has_log || !found.has_checkpoint || found.wants_resync)
+    return false;
+  const auto& members = *found.members;
+  if (found.mark->is_lone_clone()) return !members || (members->version == 0 && members->members.size() == 1);
+  // Every start with other voters writes the origin, and only a standalone start gives unmarked data a history file.
+  if (members || *found.origin || !found.mark->empty() || *found.mirror) return false;
+  const auto owner = found.owner.or_if_corrupt({});
+  return owner && owner->ensemble == file.ensemble && owner->level <= known_level && found.history->id != 0;
+}
+
+start_plan plan_start(node_config file, const persistence::directory_state& found, const standalone_past& past) {
+  const auto change = change_after_standalone(file, found, past);
+  start_plan plan{std::move(file), {}, change};
   auto& config = plan.config;
   config.file_members = config.membership().members;
   config.is_lone_clone = found.mark->is_lone_clone();
@@ -35,7 +75,7 @@ start_plan plan_start(node_config file, const persistence::directory_state& foun
   // After a resync the node knows only its configuration file, unless it would then bootstrap an empty ensemble by itself.
   if (!found.wants_resync || file_decides_alone) {
     if (const auto usable = found.usable_members(config.membership())) {
-      plan.detaches_clone = is_lone_clone(config, *usable, found);
+      if (is_lone_clone(config, *usable, found)) plan.data = data_change::detach_clone;
       config.take_members(*usable);
     }
     config.fenced_by = found.fenced_by();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/status/ensemble_status.hpp"
+#include "simulator/node_start.hpp"
 
 namespace troupe::sim {
 
@@ -57,6 +58,10 @@ void clone_check::clone_and_go_back() {
   if (renumbers) renumber();
   for (const auto& one : originals)
     if (copies_files) nodes_.at(one.id).on_disk.restore(one.files);
+  if (auto& first = nodes_.at(members_.front()); copies_files && !renumbers) {
+    first.file.members = nodes_.membership().members;
+    boot_standalone(world_, first.on_disk, first.id);
+  }
   require_service(renumbers ? "new addresses" : "a move");
   if (renumbers) check_hosts();
   stop(members_.back());
@@ -135,6 +140,7 @@ void clone_check::boot_without_disk() {
   nodes_.at(id).file.members = nodes_.membership().members;
   const auto original = nodes_.machine_of(id);
   nodes_.wipe(id);
+  boot_standalone(world_, nodes_.at(id).on_disk, id);
   require_service("a boot without the disk");
   nodes_.take_back(original.instance);
   nodes_.switch_to(original);

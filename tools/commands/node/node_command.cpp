@@ -40,7 +40,6 @@
 #include "tools/commands/common/node_source.hpp"
 #include "tools/commands/node/crash_message.hpp"
 #include "tools/commands/node/log_sink.hpp"
-#include "tools/commands/node/lone_clone.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -225,7 +224,6 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   fit_threads(config, caf);
   int code = 2;
   try {
-    detach_lone_clone(config);
     code = run_node(config, caf, source, start_again);
   } catch (const std::exception& e) {
     spdlog::shutdown();
