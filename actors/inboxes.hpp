@@ -74,8 +74,8 @@ using mirror_inbox =
     io::inbox<msg::forwards, msg::durable, msg::log_read_done, msg::installed, msg::tree_sums, msg::touched,
               msg::ensemble_exists, msg::peer_frames, commit::mirror_order, status::ensemble_status, msg::tick>;
 
-using supervisor_inbox =
-    io::inbox<msg::fatal, msg::members, msg::shut_down, msg::actors_stopped, msg::handed_over, msg::role>;
+using supervisor_inbox = io::inbox<msg::fatal, msg::members, msg::shut_down, msg::actors_stopped, msg::handed_over,
+                                   msg::role, status::ensemble_status>;
 using status_inbox = io::inbox<msg::replication_state, msg::peer_frames, msg::listed_members>;
 using backup_inbox = io::inbox<msg::progress, msg::peer_frames>;
 using port_mover_inbox = io::inbox<msg::members, msg::role, msg::expected_address, msg::tick>;

@@ -280,7 +280,8 @@ class node_process {
     });
     peer::peer_links::connect(all.links, {all.supervisor, all.election, all.broadcast, all.commit, all.resources,
                                           all.backup, all.mirror, all.status, resolver_, all.port_mover});
-    status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer, {all.links, all.mirror}});
+    status_actor::connect(
+        all.status, {all.supervisor, all.links, all.commit, all.log_writer, {all.links, all.mirror, all.supervisor}});
     kerberos_actor::connect(all.kerberos, {all.supervisor, all.commit});
     mirror_base::connect(all.mirror, {all.supervisor, all.commit, all.broadcast, all.tracker, all.log_writer,
                                       all.checkpointer, all.links, all.role_listeners()});

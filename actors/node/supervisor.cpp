@@ -7,6 +7,7 @@
 
 #include "actors/extension/quarantine.hpp"
 #include "actors/node/node.hpp"
+#include "cluster/status/ensemble_status.hpp"
 
 namespace troupe::actors {
 
@@ -16,6 +17,8 @@ namespace {
 constexpr std::chrono::seconds most_handing_over{2};
 /// The factory of a custom actor may block the actor that would answer.
 constexpr std::chrono::seconds most_stopping_actors{2};
+/// A membership change takes two commits, but an edit may wait for the other files for ever.
+constexpr std::chrono::milliseconds most_finishing_change{2'000};
 
 std::string text_of(const zab::role_change& now) {
   if (now.role == commit::role::leading) return fmt::format("leads epoch {}", now.epoch);
@@ -80,12 +83,13 @@ caf::behavior supervisor::make_behavior() {
         spdlog::info(fmt::format("{}: stopping", m->why));
         disable_quarantine();
         if (std::exchange(was_told_to_stop_, true)) return stop(0);  // told twice: somebody is in a hurry
-        if (!to_.node_actors) return leave();
+        if (!to_.node_actors) return leave_after_change();
         // Custom actors can close their sessions only while the node serves.
         node_actors_inbox(to_.node_actors).send(msg::shut_down{m->why});
         delayed_send(this, most_stopping_actors, box(msg::actors_stopped{}));
       },
-      [this](boxed<msg::actors_stopped>&) { leave(); }, [this](boxed<msg::handed_over>&) { stop(0); },
+      [this](boxed<msg::actors_stopped>&) { leave_after_change(); },
+      [this](boxed<status::ensemble_status>& now) { on_status(*now); }, [this](boxed<msg::handed_over>&) { stop(0); },
       [this](boxed<msg::role>& m) {
         const auto text = text_of(m->what);
         spdlog::info(fmt::format("node {} {}", self_, text));
@@ -93,6 +97,25 @@ caf::behavior supervisor::make_behavior() {
         leads_ = m->what.role == commit::role::leading;
         if (leaving_ && !leads_) stop(0);
       });
+}
+
+void supervisor::on_status(const status::ensemble_status& now) {
+  const auto* own = now.view.report_of(self_);
+  if (own == nullptr) return;
+  change_.update(own->members_edited || !now.view.members.former.empty(), own->last_logged, own->zxid);
+  if (!own->has_leader()) change_ = {};
+  if (leave_by_ms_ && (!change_.is_open() || env_.monotonic_ms() >= *leave_by_ms_)) leave();
+}
+
+/// An operator who has restarted all nodes with fewer voters may stop the others as soon as they serve. Until the change is
+/// committed, the remaining voters need them.
+void supervisor::leave_after_change() {
+  if (leave_by_ms_ || leaving_) return;
+  if (!change_.is_open()) return leave();
+  spdlog::info("waiting briefly for the membership change to complete");
+  leave_by_ms_ = env_.monotonic_ms() + most_finishing_change.count();
+  // The node stops even if no further status arrives.
+  delayed_send(this, most_finishing_change + most_handing_over, box(msg::handed_over{}));
 }
 
 void supervisor::leave() {

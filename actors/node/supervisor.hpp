@@ -5,10 +5,12 @@
 ///         is an error of ours: the node stops loudly rather than limps.
 
 #include <functional>
+#include <optional>
 
 #include "actors/admin/recent_events.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
+#include "cluster/members/unfinished_change.hpp"
 
 namespace troupe::actors {
 
@@ -27,6 +29,8 @@ class supervisor : public isolated_actor<supervisor_inbox, supervisor_recipients
   caf::behavior make_behavior() override;
 
  private:
+  void on_status(const status::ensemble_status&);
+  void leave_after_change();
   void leave();
   void stop(int code);
 
@@ -41,6 +45,8 @@ class supervisor : public isolated_actor<supervisor_inbox, supervisor_recipients
   bool leads_ = false;
   bool was_told_to_stop_ = false;
   bool leaving_ = false;  ///< it stops as soon as it does not lead any more
+  members::unfinished_change change_;
+  std::optional<std::int64_t> leave_by_ms_;  ///< set once a stop has waited for that change
 };
 
 }  // namespace troupe::actors

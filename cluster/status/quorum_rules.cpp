@@ -198,7 +198,9 @@ remedy choose_data(const ensemble_view& view, const std::vector<node_id>& foreig
 }
 
 finding lack_of_voters(const ensemble_view& view, const electorate& voters) {
-  const auto count = std::to_string(voters.present.size()) + " of " + std::to_string(view.members.voters()) + " voters";
+  // During a membership change, the former voters count too.
+  const auto all = voters.present.size() + voters.missing.size();
+  const auto count = std::to_string(voters.present.size()) + " of " + std::to_string(all) + " voters";
   finding found;
   found.summary = view.self != 0 ? node_text(view.self) + " is in contact with only " + count : count + " answer";
   found.summary += "; " + missing_text(view, voters);

@@ -1,9 +1,11 @@
 """Servers are added and dropped by editing zoo.cfg, with reconfig off. Each scenario ends with failures that only the new voters survive."""
 
+import shutil
 import unittest
 
 import harness
 import zoo_servers
+from remedies import follow_remedy
 from scenario import SERVER, DiskSnapshot, EditScenario
 from status_reads import wait_for_finding
 
@@ -25,6 +27,43 @@ class Resizing(EditScenario):
     def test_three_become_five_by_a_full_stop(self):
         ensemble = self.ensemble_with_data()
         self.restart_all(ensemble, [1, 2, 3, 4, 5])
+        self.assert_survives(ensemble, 1, 2)
+
+    def test_five_voters_stay_when_reconfig_is_turned_off(self):
+        ensemble = self.ensemble_with_data("reconfigEnabled=true\n")
+        client = self.client(ensemble, auth_data=[("digest", zoo_servers.SUPERUSER)])
+        for node in 4, 5:
+            ensemble.nodes.append(node)
+            ensemble.reset_configuration(node)
+            ensemble.start(node)
+            ensemble.wait_for(lambda: ensemble.mode(node), f"node {node} serves")
+            client.reconfig(joining=ensemble.server_line(node), leaving=None, new_members=None)
+            self.wait_for_members(ensemble)
+        for node in ensemble.nodes:
+            zoo_cfg = ensemble.path(node, "zoo.cfg")
+            zoo_cfg.write_text(zoo_cfg.read_text().replace("reconfigEnabled=true", "reconfigEnabled=false"))
+        ensemble.rolling_restart()
+        if SERVER is zoo_servers.Troupe:  # It does not rewrite the files.
+            wait_for_finding("--server=" + ensemble.connect, "members-differ", "nodes 1, 2, 3, 4, 5")
+        self.assert_survives(ensemble, 1, 2)
+
+    def test_three_become_five_while_each_old_server_is_rebuilt(self):
+        ensemble = self.ensemble_with_data()
+        old = sorted(ensemble.nodes, key=lambda node: ensemble.mode(node) == "leader")
+        ensemble.nodes = [1, 2, 3, 4, 5]
+        ensemble.reset_configuration(4, 5)
+        ensemble.start(4, 5)
+        for node in old:
+            ensemble.wait_for(lambda: all(map(ensemble.mode, ensemble.nodes)), "all nodes serve")
+            ensemble.stop(node)
+            shutil.rmtree(ensemble.data(node))
+            ensemble.reset_configuration(node)
+            ensemble.start(node)
+        ensemble.wait_for(lambda: all(map(ensemble.mode, ensemble.nodes)), "all nodes serve")
+        if SERVER is zoo_servers.Troupe:  # No node has seen its file change.
+            finding = wait_for_finding("--server=" + ensemble.host(1), "members-differ", "a vote for nodes 4 and 5")
+            self.assertEqual(finding["severity"], "warning")
+            follow_remedy(self, ensemble, 1, "members-differ", -1, "If the files are right")
         self.assert_survives(ensemble, 1, 2)
 
     def test_five_become_three_by_a_rolling_restart(self):
@@ -134,6 +173,17 @@ class Resizing(EditScenario):
         ensemble.lines += "standaloneEnabled=true\n"
         self.restart_all(ensemble, [1])
         self.assertEqual(ensemble.mode(1), "standalone")
+        self.assert_survives(ensemble)
+
+    def test_two_voters_are_dropped_as_soon_as_they_serve_under_files_that_make_them_observers(self):
+        ensemble = self.ensemble_with_data("standaloneEnabled=false\n")
+        ensemble.stop()
+        ensemble.observers = {2, 3}
+        ensemble.reset_configuration()
+        ensemble.start()
+        harness.wait_until(lambda: all(map(ensemble.mode, ensemble.nodes)), "all nodes serve", 3 * harness.PATIENCE_S, pause_s=0.005)
+        ensemble.lines += "standaloneEnabled=true\n"
+        self.restart_all(ensemble, [1])
         self.assert_survives(ensemble)
 
     def test_an_observer_is_added_and_then_swaps_roles_with_a_voter(self):

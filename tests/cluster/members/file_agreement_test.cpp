@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/crc32c.hpp"
+#include "cluster/members/unfinished_change.hpp"
 
 namespace troupe::members {
 namespace {
@@ -141,6 +142,18 @@ TEST_CASE("following a list that was ignored so far is an edit only if the list 
   const auto stored = before.take_fingerprint();
   CHECK_FALSE(edit_detector(1, nodes_named("123"), stored).file().edited);
   CHECK(edit_detector(1, nodes_named("1234"), stored).file().edited);
+}
+
+TEST_CASE("a change is open until its last record is delivered, whatever is logged after that record") {
+  unfinished_change change;
+  change.update(false, 5, 4);
+  CHECK_FALSE(change.is_open());
+  change.update(true, 6, 6);
+  CHECK(change.is_open());
+  change.update(false, 7, 6);
+  CHECK(change.is_open());
+  change.update(false, 9, 7);
+  CHECK_FALSE(change.is_open());
 }
 
 TEST_CASE("the stored fingerprint of a list stays the same from release to release") {
