@@ -11,6 +11,9 @@ namespace io {
 struct listener;
 struct resolved;
 }  // namespace io
+namespace peer {
+struct edited_host;
+}
 namespace tls {
 struct shaken;
 }
@@ -68,7 +71,7 @@ using gateway_inbox =
 
 using links_inbox =
     io::inbox<msg::peer_send, msg::drop_link, msg::ensemble_level, msg::members, msg::role, msg::has_data, io::resolved,
-              io::listener, msg::client_address, tls::shaken, status::ensemble_status, msg::tick>;
+              io::listener, msg::client_address, tls::shaken, peer::edited_host, status::ensemble_status, msg::tick>;
 
 using mirror_inbox =
     io::inbox<msg::forwards, msg::durable, msg::log_read_done, msg::installed, msg::tree_sums, msg::touched,

@@ -43,6 +43,7 @@
 #include "actors/node/supervisor.hpp"
 #include "actors/node/system_environment.hpp"
 #include "actors/peer/peer_links.hpp"
+#include "cluster/members/addresses.hpp"
 #include "persistence/directory/storage.hpp"
 
 namespace troupe {
@@ -91,6 +92,19 @@ bool dials_names(const peer::options& o) {
   return std::any_of(o.members.begin(), o.members.end(), [&](auto& m) {
     return m.id < o.self && io::look_up({m.id, m.host, m.port}, true).addresses.empty();
   });
+}
+
+/// It blocks while a name is resolved.
+peer::edited_host edited_host_in(const node_config& on_disk, const peer::member& applied) {
+  peer::edited_host found{applied.id};
+  const auto listed = on_disk.membership();
+  const auto* entry = listed.find(applied.id);
+  if (entry == nullptr || !zab::names_host(entry->address) || entry->address == endpoint{applied.host, applied.port})
+    return found;
+  found.host = entry->address.host;
+  for (const auto& [address, size] : resolve_host(found.host, entry->address.port, false).addresses)
+    found.ips.push_back(io::name_of(address).address);
+  return found;
 }
 
 /// The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system would wait
@@ -144,13 +158,13 @@ class node_process {
     node_tls tls(config_, stats_, audit_.get());
     const core_options how{host_, &log_thread_, types_.requests, data.mirror && !data.mirror->note.taken_over};
     all_ = spawn_core(system_, config_, data.storage, how, env_, stats_);
-    spawn_ports(ports, data.links, tls);
+    reloader reload(source_);
+    spawn_ports(ports, data.links, tls, reload);
     spawn_services(data);
     connect_actors();
 
     service_manager manager(loop_, stats_);
     idle_ticks idle(loop_, config_, stats_, session_tick_ms);
-    reloader reload(source_, std::bind_front(&node_process::on_file_changed, this));
     add_reload_hooks(reload, tls);
     const auto shut_down = [&](const char* name) {
       was_signalled_ = true;
@@ -219,8 +233,11 @@ class node_process {
     stats_.started_wall_ms = env_.wall_ms();
   }
 
-  void spawn_ports(node_ports& ports, peer::options links, node_tls& tls) {
+  void spawn_ports(node_ports& ports, peer::options links, node_tls& tls, reloader& reload) {
     links.boot = env_.random_number();
+    links.ask_file = [this, &reload](const peer::member& applied) {
+      reload.inspect([to = all_.links, applied](const node_config& fresh) { to.send(edited_host_in(fresh, applied)); });
+    };
     if (const auto secrets = link_secrets_of(config_); !secrets.empty()) {
       links.secret = secrets.front();
       links.more_secrets.assign(secrets.begin() + 1, secrets.end());
@@ -329,13 +346,6 @@ class node_process {
       all_.status.send(listed_members_of(fresh));
     };
     reload.add("the list of members", send_members, {"members-from-file"});
-  }
-
-  /// Votes and the node's own ports wait for a reload.
-  void on_file_changed(const node_config& fresh) const {
-    auto others = fresh.membership();
-    std::erase_if(others.members, [this](const zab::member& one) { return one.id == config_.id; });
-    all_.broadcast.send(msg::listed_members{std::move(others)});
   }
 
   void start_actors() {

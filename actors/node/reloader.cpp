@@ -9,11 +9,7 @@
 
 namespace troupe {
 
-reloader::reloader(const reload_source& source, hook on_change)
-    : source_(source),
-      on_change_(std::move(on_change)),
-      follows_file_(source.at_start.members_from_file),
-      thread_([this] { run(); }) {}
+reloader::reloader(const reload_source& source) : source_(source), thread_([this] { run(); }) {}
 
 reloader::~reloader() {
   {
@@ -37,39 +33,31 @@ void reloader::request() {
   changed_.notify_one();
 }
 
+void reloader::inspect(hook look) {
+  {
+    const std::lock_guard lock(mutex_);
+    inspection_ = std::move(look);
+  }
+  changed_.notify_one();
+}
+
 void reloader::run() {
-  constexpr std::chrono::milliseconds watch_interval{500};
-  const auto is_called = [this] { return requested_ || stopping_; };
   for (;;) {
     std::unique_lock lock(mutex_);
-    if (follows_file_)
-      changed_.wait_for(lock, watch_interval, is_called);
-    else
-      changed_.wait(lock, is_called);
+    changed_.wait(lock, [this] { return requested_ || inspection_ || stopping_; });
     if (stopping_) return;
     const bool is_requested = std::exchange(requested_, false);
+    const auto look = is_requested ? hook() : std::exchange(inspection_, nullptr);
     lock.unlock();
     try {
       if (is_requested)
         reload();
-      else
-        watch_file();
+      else if (const auto fresh = source_.load(); fresh.errors.empty())
+        look(fresh.config);
     } catch (const std::exception& e) {
-      spdlog::error(fmt::format("reload failed: {}", e.what()));
+      spdlog::error(fmt::format("{} failed: {}", is_requested ? "reload" : "reading the configuration", e.what()));
     }
   }
-}
-
-void reloader::watch_file() {
-  const auto& file = source_.flags.file;
-  std::error_code error;
-  const std::pair now(std::filesystem::last_write_time(file, error), std::filesystem::file_size(file, error));
-  if (error || std::exchange(seen_file_, now) == now) return;
-  const auto fresh = source_.load();
-  if (!fresh.errors.empty())
-    spdlog::warn("the configuration file has changed, but its addresses are not used: " + fresh.errors.front());
-  else if (fresh.config.members_from_file)
-    on_change_(fresh.config);
 }
 
 void reloader::reload() {
@@ -79,7 +67,6 @@ void reloader::reload() {
     spdlog::error("reload failed: the configuration has errors, so nothing was changed");
     return;
   }
-  follows_file_ = fresh.config.members_from_file;
   std::size_t failures = 0;
   for (const auto& [what, apply] : hooks_) {
     try {

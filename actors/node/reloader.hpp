@@ -27,8 +27,8 @@ class reloader {
   /// Runs on the reloader's thread, so it must not touch the state of an actor.
   using hook = std::function<void(const node_config& fresh)>;
 
-  /// The source outlives the reloader. With members-from-file, `on_change` is called whenever the file has changed, without a SIGHUP.
-  reloader(const reload_source&, hook on_change);
+  /// The source outlives the reloader.
+  explicit reloader(const reload_source&);
   ~reloader();
   reloader(const reloader&) = delete;
   reloader& operator=(const reloader&) = delete;
@@ -39,6 +39,9 @@ class reloader {
 
   /// Does not block. Requests that arrive during a reload cause one more.
   void request();
+  /// Shows the hook the configuration on disk, unless that has errors, and applies nothing. Does not block. Of the hooks that are
+  /// waiting, only the last one is called.
+  void inspect(hook);
 
  private:
   struct named_hook {
@@ -48,20 +51,17 @@ class reloader {
 
   void run();
   void reload();
-  void watch_file();
   void warn_of_other_changes(const node_config& fresh) const;
 
   const reload_source& source_;
-  hook on_change_;
-  bool follows_file_;
-  std::pair<std::filesystem::file_time_type, std::uintmax_t> seen_file_;
   std::vector<named_hook> hooks_;
   std::set<std::string> reloaded_keys_;
 
-  std::mutex mutex_;  ///< guards the two flags
+  std::mutex mutex_;  ///< guards the two flags and the inspection
   std::condition_variable changed_;
   bool requested_ = false;
   bool stopping_ = false;
+  hook inspection_;
   std::thread thread_;
 };
 

@@ -75,4 +75,15 @@ bool must_prove_address(const options& own, const hello_result& peer) {
   return (listed == nullptr || own.membership.votes(peer.from)) && peer.members_version <= own.members_version;
 }
 
+bool may_call_from_anywhere(const options& own, const hello_result& peer) {
+  const bool has_other_history = peer.history.id != 0 && peer.history.id != own.history.id;
+  if (peer.instance == 0 || zab::began_with_data(peer.instance) || has_other_history) return false;
+  std::uint64_t weight = 0;
+  for (const auto& one : own.membership.members) {
+    if (one.group != 0) return false;
+    if (!one.observer) weight += one.weight;
+  }
+  return weight % 2 == 1 && own.membership.former.empty();
+}
+
 }  // namespace troupe::peer

@@ -33,5 +33,8 @@ bool replaces_connection(const options&, const hello_result& peer, zab::instance
 
 /// Whether the peer has a member's id but another data directory, so that it is accepted only at that member's address.
 bool must_prove_address(const options&, const hello_result& peer);
+/// The exception where files are followed: the peer began without data, and the voters cannot be split into equal halves. Each such
+/// half could serve beside empty callers with the ids of the other half. The searches `empty-callers-*` in tests/model check this.
+bool may_call_from_anywhere(const options&, const hello_result& peer);
 
 }  // namespace troupe::peer

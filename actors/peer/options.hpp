@@ -37,6 +37,14 @@ inline const member* find_member(const std::vector<member>& list, node_id id) {
   return nullptr;
 }
 
+/// Reloader -> peer connections: where the configuration file on disk has a member. Nobody has applied that file, so the host is
+/// only compared with a caller, and is never dialed or published.
+struct edited_host {
+  node_id id = 0;
+  std::string host{};  ///< empty: the file has no new address for the member
+  std::vector<std::string> ips{};
+};
+
 struct options {
   node_id self = 1;
   std::string ensemble;
@@ -46,6 +54,8 @@ struct options {
   std::function<void(const std::string& mark, const zab::history_identity&)> joined = [](auto&, auto&) {};
   /// Stores that this member of that ensemble was recovered. Empty: the node is fenced already.
   std::function<void(std::uint64_t ensemble_id, node_id recovered)> store_fence{};
+  /// Asks for the `edited_host` of a member, which arrives later as a message.
+  std::function<void(const member& applied)> ask_file = [](auto&) {};
   zab::history_identity history{};         ///< of our data, or of the ensemble that we have joined
   zab::instance_id instance = 0;           ///< of our data directory
   zab::instance_table instances{};         ///< zab::membership::committed_instances

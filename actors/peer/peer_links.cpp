@@ -56,6 +56,7 @@ caf::behavior peer_links::make_behavior() {
       },
       [this](boxed<msg::client_address>& m) { rules_.on_client_address(m->where); },
       [this](boxed<status::ensemble_status>& now) { view_ = std::move(now->view); },
+      [this](boxed<edited_host>& m) { rules_.on_edited_host(std::move(*m), loop_.now_ms()); },
       [this](boxed<tls::shaken>& s) { on_shaken(*s); });
 }
 

@@ -24,6 +24,8 @@ std::string another_secret(node_id from) {
 
 /// A peer that is refused is dialled again about once a second.
 constexpr std::int64_t answer_memory_ms = 5'000;
+/// Callers cannot make the node read its configuration more often than this, for each member.
+constexpr std::int64_t file_reading_interval_ms = 1'000;
 
 /// So many proofs fit into a Hello of `max_hello` bytes.
 constexpr std::size_t max_more_proofs = 32;
@@ -93,6 +95,7 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
     step.reply = {kind::proof, make_proof(proof)};
     return step;
   }
+  if (!step.error.empty()) ask_file_about(state, now_ms);
   if (!step.error.empty() && !said.refusal_is_answered()) return step;
   secret_words ours;
   if (has_secret && !said.wrong_id) {
@@ -160,6 +163,42 @@ bool peer_rules::is_replaced(const handshake& open) const {
          (options_.instances.is_retired(open.said.instance) && is_misplaced(open.said));
 }
 
+/// A refused caller tries again at once, and by then the answer has arrived.
+void peer_rules::ask_file_about(const handshake& refused, std::int64_t now_ms) {
+  const auto* applied = find_member(options_.members, refused.said.from);
+  if (!options_.membership.from_file || applied == nullptr || !refused.said.error.empty()) return;
+  auto& reading = readings_[applied->id];
+  if (connected_.contains(applied->id) || now_ms < reading.ask_again_ms) return;
+  reading.ask_again_ms = now_ms + file_reading_interval_ms;
+  options_.ask_file(*applied);
+}
+
+void peer_rules::on_edited_host(edited_host found, std::int64_t now_ms) {
+  auto& reading = readings_[found.id];
+  reading.found = std::move(found);
+  reading.expires_ms = now_ms + answer_memory_ms;
+}
+
+const edited_host* peer_rules::edited_host_of(const handshake& state, std::int64_t now_ms) const {
+  const auto reading = readings_.find(state.said.from);
+  if (state.dialed != 0 || reading == readings_.end() || now_ms >= reading->second.expires_ms) return nullptr;
+  return reading->second.found.host.empty() ? nullptr : &reading->second.found;
+}
+
+/// Where files are followed, a successor at a new address must join before the others restart, or those restarts cost the quorum.
+bool peer_rules::is_successor(const handshake& state, std::int64_t now_ms) const {
+  const auto& said = state.said;
+  if (!options_.membership.from_file || state.dialed != 0 || options_.instances.is_retired(said.instance)) return false;
+  if (connected_.contains(said.from) && connected_.at(said.from).instance != said.instance) return false;
+  if (may_call_from_anywhere(options_, said)) return true;
+  const auto* edited = edited_host_of(state, now_ms);
+  if (edited == nullptr) return false;
+  // A machine with several addresses may call from another one than that at which it serves.
+  const auto source = state.peer_address.substr(0, state.peer_address.rfind(':'));
+  return said.clients.host == edited->host ||
+         std::ranges::any_of(edited->ips, [&](const auto& ip) { return ip == source || ip == said.clients.host; });
+}
+
 bool peer_rules::is_misplaced(const hello_result& peer) const {
   if (!must_prove_address(options_, peer)) return false;
   const auto found = answers_.find(peer.from);
@@ -184,7 +223,7 @@ std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms)
     return fmt::format(
         "node {} is not a member, and runs on a data directory that was replaced; stop it, or empty that directory",
         said.from);
-  if (!is_misplaced(said)) return {};
+  if (!is_misplaced(said) || is_successor(state, now_ms)) return {};
   said.expected_at = expected_address(options_, said);
   // A replaced machine may call for ever. If it is back at the address, the next regular dial finds it.
   if (state.dialed == 0 && !options_.instances.is_retired(said.instance)) dialer_.call_back(said.from, now_ms);
@@ -258,10 +297,11 @@ std::string peer_rules::certificate_objection(const handshake& state, std::int64
   }
   if (state.is_certificate_for(listed->host)) return {};
   // The member may have moved while this node was down, and only the file knows its new host. A followed file may have
-  // changed ahead of a move.
+  // been reloaded ahead of a move.
   const auto* fallback =
       options_.membership.from_file ? find_member(options_.configured, from) : dialer_.fallback_address(from, now_ms);
   if (fallback != nullptr && state.is_certificate_for(fallback->host)) return {};
+  if (const auto* edited = edited_host_of(state, now_ms); edited && state.is_certificate_for(edited->host)) return {};
   return fmt::format("node {} is {} in members, and its certificate is for {} (peer-tls-certificate)", from,
                      listed->host, state.certificate_names);
 }

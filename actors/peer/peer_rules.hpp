@@ -48,6 +48,7 @@ class peer_rules {
   void on_level(level_t level) { options_.ensemble_level = level; }
   void on_data() { options_.fresh = false; }
   void on_client_address(endpoint now) { options_.clients = std::move(now); }
+  void on_edited_host(edited_host, std::int64_t now_ms);
 
   /// The first frame of a connection that this node has dialed.
   shared_bytes first_hello(handshake&) const;
@@ -75,6 +76,16 @@ class peer_rules {
     std::int64_t at_ms;
   };
 
+  struct file_reading {
+    edited_host found;
+    std::int64_t expires_ms = 0;
+    std::int64_t ask_again_ms = 0;
+  };
+
+  void ask_file_about(const handshake& refused, std::int64_t now_ms);
+  /// Null unless the peer has dialed, and the file on disk had a new host for it a moment ago.
+  const edited_host* edited_host_of(const handshake&, std::int64_t now_ms) const;
+  bool is_successor(const handshake&, std::int64_t now_ms) const;
   bool is_misplaced(const hello_result&) const;
   std::vector<const answer*> recent_answers(const std::string& mark, std::int64_t now_ms) const;
   faction with_answers(faction, std::int64_t now_ms) const;
@@ -91,6 +102,7 @@ class peer_rules {
   std::map<node_id, connection> connected_;
   std::map<node_id, zab::instance_id> callers_;  ///< the last instance of each peer that has dialed this node
   std::map<node_id, answer> answers_;            ///< to the last dial of each peer that got one
+  std::map<node_id, file_reading> readings_;
 };
 
 }  // namespace troupe::peer

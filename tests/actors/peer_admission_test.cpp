@@ -222,3 +222,72 @@ TEST_CASE("a followed file admits a successor at its new address, but no retired
   CHECK(dial_succeeds(node, successor, "in-file"));
   CHECK_FALSE(dial_succeeds(node, retired, "in-file"));
 }
+
+namespace {
+
+/// Node 1 follows its file. Machines call it as node 2, which that file has at the host "old".
+struct called_voter {
+  called_voter() {
+    for (node_id id = 1; id <= 3; ++id) now.members.push_back({.id = id, .address = {"old", 1}});
+    now.from_file = true;
+    now.committed_instances = {{{1, 10}, {2, bound}}, {retired}};
+  }
+  peer::options settings() {
+    auto own = admitting_node(1, 10);
+    own.ask_file = [this](const peer::member&) { ++readings; };
+    return own;
+  }
+  bool admits(zab::instance_id instance, std::int64_t now_ms = 0) {
+    rules.on_members(now, now_ms);
+    caller.instance = instance;
+    return rules.on_hello(call, peer::make_hello(caller, 1), now_ms).error.empty();
+  }
+
+  static constexpr auto bound = zab::make_instance(5, false);
+  static constexpr auto retired = zab::make_instance(6, false);
+  static constexpr auto empty = zab::make_instance(7, false);
+  static constexpr auto copy = zab::make_instance(8, true);
+  zab::membership now;
+  int readings = 0;
+  peer::options caller = admitting_node(2, 0);
+  peer::handshake call{.peer_address = "127.0.0.9:40000"};
+  peer::peer_rules rules{settings(), 0};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(called_voter, "an empty caller takes the place of a disconnected voter from any address") {
+  CHECK(admits(empty));
+  CHECK_FALSE(admits(copy));
+  CHECK_FALSE(admits(retired));
+  SUBCASE("unless the files are not followed") { now.from_file = false; }
+  SUBCASE("unless the voters are two halves") { now.members.back().observer = true; }
+  SUBCASE("unless their weights are two halves") { now.members.back().weight = 2; }
+  SUBCASE("unless it has served standalone") { caller.history = {0xb}; }
+  SUBCASE("unless the voter is connected") {
+    REQUIRE(admits(bound));
+    rules.on_connected(call);
+  }
+  CHECK_FALSE(admits(empty));
+}
+
+TEST_CASE_FIXTURE(called_voter, "a copy is compared with the file on disk, whose address is never dialed") {
+  CHECK_FALSE(admits(copy));
+  rules.on_edited_host({2, "staging", {"127.0.0.8"}}, 0);
+  CHECK_FALSE(admits(copy));
+  CHECK(readings == 1);
+  rules.on_edited_host({2, "new", {"127.0.0.9"}}, 0);
+  CHECK(admits(copy));
+  CHECK_FALSE(admits(retired));
+  CHECK(rules.dials().next_address(2, 0).host == "old");
+  CHECK_FALSE(admits(copy, 60'000));
+  CHECK(readings == 2);
+}
+
+TEST_CASE_FIXTURE(called_voter, "the certificate of a successor must be for a host that the file gives the member") {
+  call.is_certificate_for = [](const std::string& host) { return host == "new"; };
+  CHECK_FALSE(admits(empty));
+  CHECK(readings == 1);
+  rules.on_edited_host({2, "new", {}}, 0);
+  CHECK(admits(empty));
+}

@@ -29,6 +29,42 @@ class Repairs(EditScenario):
         self.roll_out(ensemble, [1, 2, 3])
         self.assert_survives(ensemble, 2)
 
+    def test_an_empty_successor_keeps_the_quorum_while_the_others_are_corrected_one_by_one(self):
+        ensemble = self.ensemble_with_data()
+        ensemble.kill(3)
+        shutil.rmtree(ensemble.data(3))
+        ensemble.moved[3] = self.new_network().format(3)
+        ensemble.reset_configuration(3)
+        ensemble.up(3)
+        for node in sorted((1, 2), key=lambda node: ensemble.mode(node) == "leader"):
+            ensemble.stop(node)
+            ensemble.up(3)
+            self.create(ensemble, f"/without-{node}")
+            ensemble.reset_configuration(node)
+            ensemble.up(node)
+        self.assert_survives(ensemble, 2)
+
+    def test_a_copy_at_a_new_address_joins_once_the_dynamic_files_name_it(self):
+        ensemble = self.machines()
+
+        def write_dynamic_files():
+            for node in ensemble.nodes:
+                ensemble.path(node, "servers").write_text("".join(ensemble.server_line(one) + "\n" for one in ensemble.nodes))
+
+        write_dynamic_files()
+        for node in ensemble.nodes:
+            zoo_cfg = ensemble.path(node, "zoo.cfg")
+            zoo_cfg.write_text(zoo_cfg.read_text().partition("server.1")[0] + f"dynamicConfigFile={ensemble.path(node, 'servers')}\n")
+        ensemble.up()
+        self.create(ensemble, "/app/before")
+        ensemble.stop(3)
+        DiskSnapshot(ensemble, 3).copy_to(ensemble, 3)
+        ensemble.moved[3] = self.new_network().format(3)
+        write_dynamic_files()
+        ensemble.up(3)
+        self.assert_children(ensemble, "/app", ["before"])
+        self.assertNotIn(ensemble.moved[3], harness.four_letter_word(ensemble.address(1), "conf"))
+
     def test_a_corrupted_server_is_wiped(self):
         ensemble = self.ensemble_with_data()
         node = ensemble.leader()

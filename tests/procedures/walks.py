@@ -1,7 +1,9 @@
 """Seeded sequences of procedures in every style of address, while a client writes. WALK_SEEDS=FIRST-LAST walks those instead."""
 
+import itertools
 import os
 import random
+import re
 import shutil
 import threading
 
@@ -12,7 +14,7 @@ from address_styles import STYLES, StyledScenario
 from remedies import IS_TROUPE
 from scenario import HIGHEST_ID, DiskSnapshot
 
-PROCEDURES = ("replace_machine", "change_observers", "change_voters", "wipe", "seed_from_peer")
+PROCEDURES = ("replace_machine", "change_observers", "change_voters", "wipe", "seed_from_peer", "push_wrong_files")
 
 
 class Writer(threading.Thread):
@@ -116,6 +118,23 @@ class Walks(StyledScenario):
         self.servers.reset_configuration(node)
         self.servers.up(node)
 
+    def push_wrong_files(self):
+        """Nobody applies them. One node gets its file back and restarts, so that the others have to connect to it again."""
+        ensemble = self.servers
+        mistakes = [lambda text: re.sub(r"(?<=[=;])[\w.-]+:", "127.3.0.1:", text),
+                    lambda text: text.rpartition("server.")[0],
+                    lambda text: text + "server.9=127."]
+        for node, mistake in zip(self.chance.sample(ensemble.nodes, len(ensemble.nodes)), itertools.cycle(mistakes)):
+            file = ensemble.path(node, "zoo.cfg")
+            file.write_text(mistake(file.read_text()))
+        self.assert_at_rest(ensemble)
+        self.wait_for_members(ensemble)
+        node = self.chance.choice(ensemble.followers())
+        ensemble.reset_configuration(node)
+        ensemble.rolling_restart(node)
+        self.writer.wait_for_write("under wrong files")
+        ensemble.reset_configuration()
+
 
 def add_walk(seed, steps, *first):
     setattr(Walks, f"test_seed_{seed}_with_{STYLES[seed % len(STYLES)]}", lambda self: self.walk(seed, steps, first))
@@ -126,7 +145,7 @@ if seeds := os.environ.get("WALK_SEEDS"):
     for one in range(first_seed, last_seed + 1):
         add_walk(one, 5)
 else:
-    add_walk(0, 0, "replace_machine")
+    add_walk(0, 0, "push_wrong_files", "replace_machine")
     add_walk(1, 1)
     add_walk(2, 0, "change_voters")
     add_walk(3, 1, "change_observers")

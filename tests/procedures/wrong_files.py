@@ -1,12 +1,14 @@
-"""Files that spell addresses in their own way, that are cut short, or that are half-written."""
+"""Files that spell addresses in their own way, that are cut short, or that nobody has applied."""
 
 import shutil
 import signal
+import socket
 import unittest
 
 import harness
 from address_styles import StyledScenario
 from remedies import IS_TROUPE
+from zoo_servers import QUORUM
 
 
 class WrongFiles(StyledScenario):
@@ -91,25 +93,28 @@ class WrongFiles(StyledScenario):
         ensemble.start(3)
         self.assert_survives(ensemble, 1)
 
-    @unittest.skipUnless(IS_TROUPE, "ZooKeeper reads its file only at the start")
-    def test_files_that_are_being_written_change_no_vote_and_lose_no_address(self):
+    def test_the_server_lines_of_staging_are_pushed_to_production_and_nothing_is_restarted(self):
         ensemble = self.styled("numbers")
-        for node in 1, 2:
-            file = ensemble.path(node, "zoo.cfg")
-            text = file.read_text().partition("server.3")[0]
-            file.write_text(text + "server.3=127.")
-            ensemble.server_log(node).wait_for("its addresses are not used")
-            file.write_text(text)
-        self.assert_at_rest(ensemble)
-        self.assert_survives(ensemble, 1)
+        staging = self.machines()
+        with socket.create_server(staging.address(1, QUORUM)) as listener:
+            for node in ensemble.nodes:
+                file = ensemble.path(node, "zoo.cfg")
+                file.write_text(file.read_text().replace(ensemble.ip.format(""), staging.ip.format("")))
+            self.assert_at_rest(ensemble)
+            for node in ensemble.nodes:  # Curator moves to the servers that this znode lists.
+                self.assertNotIn(staging.ip.format(""), self.client(ensemble, node).get("/zookeeper/config")[0].decode())
+            self.assert_survives(ensemble, 1)
+            listener.setblocking(False)
+            self.assertRaises(BlockingIOError, listener.accept)
 
     def test_addresses_that_are_written_ahead_of_a_move_do_not_prevent_an_election(self):
         ensemble = self.styled("numbers")
         for node in ensemble.nodes:
             file = ensemble.path(node, "zoo.cfg")
-            file.write_text(file.read_text().replace("=127.1.1.", "=127.1.2."))
+            file.write_text(file.read_text().replace("=127.1.1.", "=127.1.2.").replace(f"{node}=127.1.2.", f"{node}=127.1.1."))
         leader = ensemble.leader()
         if IS_TROUPE:
+            ensemble.signal(signal.SIGHUP)
             ensemble.wait_for(lambda: all("=127.1.2." in harness.four_letter_word(one, "conf") for one in ensemble.addresses),
                               "the nodes have read their files")
         ensemble.signal(signal.SIGSTOP, leader)
