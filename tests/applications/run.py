@@ -1,44 +1,53 @@
-"""Runs real applications on ZooKeeper and on Troupe, and prints a table. Fails if an application fares worse on Troupe."""
+"""Runs real applications on ZooKeeper and on Troupe, and prints a table. Fails if an application fares worse on Troupe.
+
+Results are kept, so the command runs only what has not yet passed with this executable.
+"""
 
 import argparse
 import concurrent.futures
 import contextlib
 import ctypes
 import importlib
+import inspect
 import logging
 import multiprocessing
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
+import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "rig"), *(str(HERE.parent / folder) for folder in ("support", "migration", "ensemble"))]
 
 import events  # noqa: E402
+import harness  # noqa: E402
 import packages  # noqa: E402
+import results  # noqa: E402
+import sabotage  # noqa: E402
 import servers  # noqa: E402
 import suites  # noqa: E402
-from application import Failure  # noqa: E402
+from application import DEADLINE_S, Application, Failure  # noqa: E402
+from results import CONTROL, FAILED, MIGRATION, SESSION_LOST, SURVIVED, TROUPE, Attempt, Run  # noqa: E402
+from sessions import Sessions  # noqa: E402
 from work import Work  # noqa: E402
 
-SERVERS = {"zookeeper": servers.ZooKeeper, "troupe": servers.Troupe}
+SERVERS = {CONTROL: servers.ZooKeeper, TROUPE: servers.Troupe, MIGRATION: servers.ZooKeeper}  # on which a run starts
 NAMES = [*sorted(file.stem for file in (HERE / "scenarios").glob("*.py")), *suites.SUITES]
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
+RESULTS = packages.ROOT / "results"
+INSTALLING = threading.Lock()
 
 
-def load(name):
-    application = importlib.import_module("scenarios." + name).Scenario()
-    application.install()
-    return application
+def load(name: str) -> Application:
+    return importlib.import_module("scenarios." + name).Scenario()
 
 
 def isolate():
     """With only a loopback device, no default of an application can reach another host or listen for one."""
     if ctypes.CDLL(None).unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
-        sys.exit("The applications run in namespaces of their own, which needs root.")
+        raise PermissionError("The applications run in namespaces of their own, which needs root.")
     subprocess.run("mount --make-rprivate / && ip link set lo up", shell=True, check=True)
 
 
@@ -53,23 +62,16 @@ def start(application, server, logs):
     application.start()
 
 
-def run(name, server, options):
-    """The outcome of each event up to the first failure, and the measurements."""
-    application = load(name)
-    logs = packages.ROOT / "logs" / f"{name}-{server}"
-    shutil.rmtree(logs, ignore_errors=True)
-    logs.mkdir(parents=True)
+def run_scenario(application: Application, name: str, server: str, options: argparse.Namespace, logs: pathlib.Path) -> Attempt:
     isolate()
-    plan = {**events.COMMON, **application.own_events(server), **events.FURTHER[server]}
-    plan = {event: act for event, act in plan.items() if event not in application.left_out and event in (options.events or plan)}
-    if options.sabotage and server == "troupe":
-        plan[options.sabotage] = events.SABOTAGE[options.sabotage]
-    row = {"application": name, "version": application.version, "server": server}
+    attempt = Attempt(figures={"version": application.version})
+    fault = sabotage.KINDS.get(options.sabotage) if server != CONTROL else None
     began = time.monotonic()
 
-    def report(event, outcome, reason=""):
-        row[event] = outcome
-        print(f"{time.monotonic() - began:5.0f} s  {name} on {server}: {event}: {outcome}{reason}", flush=True)
+    def report(event: str, outcome: str, *reasons: str) -> None:
+        attempt.outcomes[event] = outcome
+        attempt.reasons += [f"{event}: {reason}" for reason in reasons]
+        print(f"{time.monotonic() - began:5.0f} s  {name} on {server}", event, outcome, *reasons, sep=": ", flush=True)
 
     with contextlib.ExitStack() as application.cleanup:
         event = "start"
@@ -78,65 +80,101 @@ def run(name, server, options):
             work = Work(application)
             application.cleanup.callback(work.stop)
             work.check()
-            report(event, events.SURVIVED)
-            for event, act in plan.items():
-                outcome = act(application, work) or events.SURVIVED
+            application.sessions = sessions = Sessions(application)
+            sessions.update()
+            # ZooKeeper's `cons` leaves out the connections of the TLS port.
+            assert sessions.followed or server == CONTROL, "no process of the application owns an ephemeral znode"
+            work.take_longest_pause_s()
+            report(event, SURVIVED)
+            for event, act in events.plan(application, server, options.events).items():
+                outcome = act(application, work)
+                if fault:
+                    fault(application)
+                    fault = None
                 work.check()
-                report(event, outcome)
+                sessions.update()
+                attempt.pauses_s[event] = work.take_longest_pause_s()
+                report(event, outcome or (SESSION_LOST if sessions.lost else SURVIVED), *sessions.lost)
+                sessions.lost.clear()
                 if event in events.COMMON:
                     cpu_s, memory_mib = application.servers.usage()
-                    row.update({"work": len(work.acknowledged), "CPU s": f"{cpu_s:.1f}", "MiB": memory_mib})
+                    attempt.figures.update({"longest pause": f"{max(attempt.pauses_s.values()):.1f} s", "work": len(work.acknowledged),
+                                            "CPU s": f"{cpu_s:.1f}", "MiB": memory_mib})
         except (Failure, AssertionError, OSError, subprocess.SubprocessError) as error:
-            report(event, events.FAILED, f": {str(error)[-500:] or repr(error)}; the logs are in {logs}")
-    return row
+            report(event, FAILED, str(error)[-500:] or repr(error))
+    return attempt
 
 
-def run_scenarios(names, options):
-    """Each run has a process of its own, because it cannot leave its namespaces."""
-    runs = []
-    with concurrent.futures.ProcessPoolExecutor(options.jobs, multiprocessing.get_context("spawn"), max_tasks_per_child=1) as pool:
-        for name in names:
-            load(name)
-            runs += [pool.submit(run, name, server, options) for server in SERVERS if options.server in (None, server)]
-    return [one.result() for one in runs]
+def perform(run: Run, logs: pathlib.Path, options: argparse.Namespace) -> Attempt:
+    if run.name in suites.SUITES:
+        return suites.Suite(run.name, logs).run(options.classes)
+    application = load(run.name)
+    with INSTALLING:
+        application.install()
+        if run.server != TROUPE:
+            servers.zookeeper_classpath()
+    # Each run has a process of its own, because it cannot leave its namespaces.
+    with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
+        return process.submit(run_scenario, application, run.name, run.server, options, logs).result()
 
 
-def print_table(rows):
-    columns = list(dict.fromkeys(column for row in rows for column in row))
-    lines = [columns, *([str(row.get(column, "-")) for column in columns] for row in rows)]
-    widths = [max(map(len, cells)) for cells in zip(*lines)]
-    for line in lines:
-        print("  ".join(map(str.ljust, line, widths)).rstrip())
+def sources(kind: type) -> list[pathlib.Path]:
+    """The files of a scenario's or suite's class and of its bases, the programs that they name, the rig and the harness."""
+    files = {pathlib.Path(inspect.getfile(base)) for base in kind.__mro__[:-1]}
+    text = "".join(file.read_text() for file in files)
+    for program in packages.SOURCES.iterdir():
+        if f'"{program.name}' in text:
+            files.update(filter(pathlib.Path.is_file, [program, *program.rglob("*")]))
+    files.update(HERE.glob("rig/*.py"), HERE.parent.glob("support/*.py"), [HERE / "run.py", HERE.parent / "migration/mirror_nodes.py"])
+    return sorted(files)
 
 
-def has_failed(row, control):
-    """A restart after a limit is acceptable only if the application needs one after ZooKeeper's full disks too."""
-    outcomes = row.values()
-    return events.FAILED in outcomes or (events.RESTARTED in outcomes and control.get("full-disks") != events.RESTARTED)
+def scenario_runs(name: str, options: argparse.Namespace) -> list[Run]:
+    """The control does not depend on Troupe's executable, so its result outlasts a new build."""
+    application = load(name)
+    runs = {}
+    for server in SERVERS:
+        files = sources(type(application))
+        plan = list(events.plan(application, server, options.events))
+        settings = [plan, DEADLINE_S]
+        if server != CONTROL:
+            files.append(pathlib.Path(harness.EXECUTABLE))
+            settings.append(options.sabotage)
+        if plan:
+            runs[server] = Run(RESULTS, name, server, results.fingerprint(files, settings), runs.get(CONTROL))
+    return [run for run in runs.values() if options.server in (None, run.server)]
+
+
+def suite_run(name: str, options: argparse.Namespace) -> Run:
+    files = [*sources(suites.Suite), HERE / "differences.txt", pathlib.Path(harness.EXECUTABLE)]
+    return Run(RESULTS, name, TROUPE, results.fingerprint(files, options.classes))
 
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev apps", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="default: all of " + " ".join(NAMES))
-    parser.add_argument("--server", choices=SERVERS, help="only this server")
+    parser.add_argument("--server", choices=SERVERS, help="only the runs on this server, or only the migrations")
     parser.add_argument("--events", type=lambda text: text.split(","), help="only these events, separated by commas")
-    parser.add_argument("--sabotage", choices=events.SABOTAGE, help="a last event on Troupe, to see that a scenario can fail")
+    parser.add_argument("--sabotage", choices=sabotage.KINDS, help="a fault in the first event on Troupe, to see that a scenario can fail")
     parser.add_argument("--jobs", type=int, default=1, help="runs at the same time (1)")
     parser.add_argument("--classes", default="", metavar="REGEX", help="only these classes of the test suites")
     options = parser.parse_args()
     if unknown := set(options.names) - set(NAMES):
         parser.error(f"there is no scenario {', '.join(unknown)}; choose from {' '.join(NAMES)}")
-    names = options.names or NAMES
-    servers.zookeeper_classpath()
-    rows = run_scenarios([name for name in names if name not in suites.SUITES], options)
-    suite_rows = [suites.Suite(name).run(options.classes) for name in names if name in suites.SUITES]
-    print_table(rows)
-    print_table(suite_rows)
-    controls = {row["application"]: row for row in rows if row["server"] == "zookeeper"}
-    failed = sum(has_failed(row, controls.get(row["application"], {})) for row in rows)
-    failed += sum(bool(row["not listed"]) or not row[suites.PASSED] for row in suite_rows)
-    print(f"{len(rows + suite_rows) - failed} passed, {failed} failed")
-    sys.exit(failed != 0)
+    if not os.path.isfile(harness.EXECUTABLE):
+        parser.error(f"TROUPE={harness.EXECUTABLE} is not a file; set it to Troupe's executable")
+    names = dict.fromkeys(options.names or NAMES)
+    scenarios = [run for name in names if name not in suites.SUITES for run in scenario_runs(name, options)]
+    tests = [suite_run(name, options) for name in names if name in suites.SUITES]
+    planned = {event for run in scenarios for event in events.plan(load(run.name), run.server, options.events)}
+    if unknown := set(options.events or ()) - planned:
+        parser.error(f"none of these runs has the event {', '.join(sorted(unknown))}; see tests/applications/README.md")
+    if not scenarios + tests:
+        parser.error(f"these scenarios have no run for --server {options.server}")
+    for runs, jobs in ((scenarios, options.jobs), (tests, 1)):
+        results.complete(runs, lambda run, logs: perform(run, logs, options), jobs)
+    print(*results.table(scenarios), *results.table(tests), results.summary(scenarios + tests), sep="\n")
+    sys.exit(1 if results.failures(scenarios + tests) else 0)
 
 
 os.environ["PATH"] += ":/usr/sbin"

@@ -1,11 +1,13 @@
 import java.io.FileReader;
 import java.time.Duration;
 import java.util.*;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.*;
+import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.serialization.*;
 
@@ -26,6 +28,7 @@ public class KafkaDriver {
             case "read" -> read();
             case "active" -> "broker-" + admin.describeCluster().controller().get().id();
             case "brokers" -> admin.describeCluster().nodes().get().size();
+            case "in-sync" -> isInSync();
             case "reassign" -> reassign(new TopicPartition("work-" + argument, 0));
             default -> throw new IllegalArgumentException(command);
         });
@@ -43,6 +46,7 @@ public class KafkaDriver {
 
     static List<String> read() throws Exception {
         Set<String> topics = new HashSet<>(admin.listTopics().names().get());
+        topics.removeAll(lostTopics(topics));
         if (withAcls) {
             topics.retainAll(admin.describeAcls(AclBindingFilter.ANY).values().get().stream().map(acl -> acl.pattern().name()).toList());
         }
@@ -63,6 +67,31 @@ public class KafkaDriver {
             }
         }
         return numbers;
+    }
+
+    /** The brokers list topics from caches that outlast a controller. A dry run of adding a partition reads the topic's znode. */
+    static Set<String> lostTopics(Set<String> topics) throws Exception {
+        Map<String, NewPartitions> requests = new HashMap<>();
+        topics.forEach(topic -> requests.put(topic, NewPartitions.increaseTo(2)));
+        Set<String> lost = new HashSet<>();
+        for (var result : admin.createPartitions(requests, new CreatePartitionsOptions().validateOnly(true)).values().entrySet()) {
+            try {
+                result.getValue().get();
+            } catch (ExecutionException error) {
+                if (error.getCause() instanceof UnknownTopicOrPartitionException) {
+                    lost.add(result.getKey());
+                } else if (!(error.getCause() instanceof InvalidReplicationFactorException)) {  // The topic exists, but a broker is down.
+                    throw error;
+                }
+            }
+        }
+        return lost;
+    }
+
+    static boolean isInSync() throws Exception {
+        return admin.describeTopics(admin.listTopics().names().get()).allTopicNames().get().values().stream()
+            .map(topic -> topic.partitions().get(0))
+            .allMatch(partition -> partition.leader() == null || partition.isr().size() == partition.replicas().size());
     }
 
     /** Returns whether the partition is in sync on all three brokers. */

@@ -13,6 +13,7 @@ import threading
 import urllib.request
 
 import harness
+from servers import ephemeral_owners
 
 # The servers' addresses can be redirected for the processes of this group alone.
 GROUP = 4242
@@ -103,11 +104,10 @@ class Application:
 
     version = ""
     left_out = ()  # events that do not apply
-    resumes_sessions = True  # after a lost connection
+    work_znodes = ""  # a regular expression for the paths of the znodes that hold its work
     classpath = ""
     driver = None
     former_servers = None  # ZooKeeper's, after a live migration
-    deadline_s = DEADLINE_S
 
     # ---- what a scenario implements
 
@@ -137,6 +137,9 @@ class Application:
     def is_redundant(self):
         """Whether the application keeps its work if the active process is killed now."""
         return True
+
+    def check_while_refused(self) -> None:
+        """Runs at the end of a limit, while Troupe still refuses writes."""
 
     def own_events(self, server):
         """Further events of this application alone, by name. `server` is "zookeeper" or "troupe"."""
@@ -189,7 +192,8 @@ class Application:
         assert code == 0, f"{name} failed with exit code {code}; see {self.logs}/{name}.log"
 
     def forget(self, name):
-        del self._processes[name], self._commands[name]
+        self._processes.pop(name, None)
+        del self._commands[name]
 
     def kill(self, name):
         process = self._processes.pop(name)
@@ -224,7 +228,11 @@ class Application:
 
     def wait_for_expiry(self):
         """Many applications refuse to start while the ephemeral znodes of their previous process exist."""
-        wait_for(lambda: not self.servers.has_ephemerals(), "the sessions of the killed processes expire")
+        wait_for(lambda: not ephemeral_owners(self.servers.connect), "the sessions of the killed processes expire")
+
+    def names_by_pid(self) -> dict[int, str]:
+        """The processes that the rig has started and not ended."""
+        return {process.pid: name for name, process in self._processes.items()}
 
     def check_processes(self):
         for name, process in list(self._processes.items()):
@@ -232,4 +240,4 @@ class Application:
                 raise Failure(f"{name} has exited with code {process.returncode}")
 
     def wait_for(self, attempt, what):
-        return wait_for(lambda: self.check_processes() or attempt(), what, self.deadline_s)
+        return wait_for(lambda: self.check_processes() or attempt(), what)

@@ -13,7 +13,8 @@ from zoo_servers import SUPERUSER
 
 
 class ClientLibrary(Application):
-    left_out = events.LIMITS  # They would only test the error handling of our own programs.
+    left_out = events.LIMITS  # On ZooKeeper, which exits, they would only test the error handling of our own programs.
+    work_znodes = r"/work/\d+"
     holder = None
 
     def command(self):
@@ -38,8 +39,12 @@ class ClientLibrary(Application):
         self.holder = holder
         return super().read()
 
+    def check_while_refused(self) -> None:
+        """A read gets through on the connection on which the driver's write waits."""
+        self.driver.ask("read")
+
     def own_events(self, server):
-        return {"throttled": self.throttle} if server == "troupe" else {}
+        return {"throttled": self.throttle, **events.LIMITS} if server == "troupe" else {}
 
     def throttle(self, _, work):
         """Each limit delays replies for longer than the session timeout: first a few large ones, then a long queue of small ones."""

@@ -1,4 +1,4 @@
-"""What happens to every application. The runner checks the work after each event. An event may return an outcome other than SURVIVED."""
+"""What happens to every application. The runner checks the work and the sessions after each event. An event may return a worse outcome."""
 
 import contextlib
 import pathlib
@@ -7,27 +7,27 @@ import shutil
 import signal
 import subprocess
 import time
+from collections.abc import Callable
 
 from kazoo.exceptions import KazooException
 
 import harness
 import raw_client as raw
-from application import GROUP, SESSION_TIMEOUT_MS, wait_for
+from application import GROUP, SESSION_TIMEOUT_MS, Application, wait_for
 from mirror_nodes import MirrorNodes
+from results import CONTROL, MIGRATION, RESTARTED, TROUPE, UNAFFECTED
 from servers import DISK_BYTES, MEMORY_MIB, Troupe, close_and_keep_logs, superuser
 
-SURVIVED, UNAFFECTED, RESTARTED, FAILED = "yes", "no write refused", "after a restart", "FAILED"
 SEQUENTIAL = 2
 FILLER_BYTES = 500_000
 FULL_TREE_BYTES = 0.77 * (MEMORY_MIB << 20)
 # Long enough for the session of a killed process to expire, and for its successor to try to take over.
 OUTAGE_S = SESSION_TIMEOUT_MS / 1000 + 15
-# A failover takes little more than the session timeout.
-SABOTAGE_DEADLINE_S = 3 * SESSION_TIMEOUT_MS / 1000
 
 
 def _active(application):
     application.wait_for(application.is_redundant, "the application can spare a process")
+    application.sessions.update()  # A session that the process has lost cannot be seen once it is killed.
     return application.wait_for(application.active, "a process of the application is active")
 
 
@@ -81,10 +81,11 @@ def _outage(application, work, full):
         refusals = _logged_refusals(servers)
         time.sleep(OUTAGE_S)
         is_affected = not isinstance(servers, Troupe) or _logged_refusals(servers) > refusals
+        application.check_while_refused()
     if work.resumes():
         _wait_for_successor(application, name)
         application.start_again(name)
-        return SURVIVED if is_affected else UNAFFECTED
+        return None if is_affected else UNAFFECTED
     application.restart_all()
     return RESTARTED
 
@@ -170,18 +171,12 @@ def live_migration(application, work):
     own_failover(application, work)
 
 
-def _ephemeral_owners(connect):
-    with superuser(connect) as client:
-        return {path: stat.ephemeralOwner for path, (_, stat) in harness.tree_through(client).items() if stat.ephemeralOwner}
-
-
 def way_back(application, work):
     """After the live migration: back to the same servers of ZooKeeper, and to Troupe again. The active process keeps its role."""
     troupe, zookeeper = application.servers, application.former_servers
     assert zookeeper, "this event needs live-migration before it"
     active = _active(application)
     export = application.directory / "export"
-    sessions = set(_ephemeral_owners(troupe.connect).values())
     troupe.migrate("back", "--zookeeper=" + zookeeper.connect, f"--into={export}", "--yes", "--no-wait")
     zookeeper.reset_configuration()
     for node in zookeeper.nodes:
@@ -192,39 +187,26 @@ def way_back(application, work):
     troupe.migrate("back")
     application.servers = zookeeper
     work.check()
-    if application.resumes_sessions:
-        assert _active(application) == active, "another process has become active"
-        assert sessions & set(_ephemeral_owners(zookeeper.connect).values()), "no session has survived"
+    assert _active(application) == active or application.sessions.lost, "another process has become active, although no session was lost"
     live_migration(application, work)
 
 
-def emptied_tree(application, work):
-    application.deadline_s = SABOTAGE_DEADLINE_S
-    with superuser(application.servers.connect) as client:
-        def is_empty():
-            for name in set(client.get_children("/")) - {"zookeeper"}:
-                try:
-                    client.delete("/" + name, recursive=True)
-                except KazooException:  # The application has added a child meanwhile.
-                    return False
-            return True
-
-        wait_for(is_empty, "the tree is empty", harness.PATIENCE_S)
-    own_failover(application, work)
+# The longest pause, and the servers' CPU time and memory, are measured over these.
+COMMON = {"killed-leader": killed_leader, "frozen-leader": frozen_leader, "rolling-restart": rolling_restart}
+LIMITS = {"full-disks": full_disks, "full-memory": full_memory}
+MIGRATIONS = {"live-migration": live_migration, "way-back": way_back}
+FAILOVER = {"own-failover": own_failover}
 
 
-def stopped_servers(application, work):
-    application.deadline_s = SABOTAGE_DEADLINE_S
-    application.servers.kill()
-    own_failover(application, work)
+def plan(application: Application, server: str, selected: list[str] | None) -> dict[str, Callable]:
+    """The events of a run. It ends with a failover, because the active process answers from its memory, and its successor reads the znodes."""
+    def applicable(events: dict[str, Callable]) -> dict[str, Callable]:
+        return {event: act for event, act in events.items() if event not in application.left_out}
 
-
-# The servers' CPU time and memory are measured over these.
-COMMON = {"own-failover": own_failover, "killed-leader": killed_leader, "frozen-leader": frozen_leader, "rolling-restart": rolling_restart}
-# ZooKeeper has no state of full memory from which it returns.
-FURTHER = {"zookeeper": {"full-disks": full_disks, "live-migration": live_migration, "way-back": way_back},
-           "troupe": {"full-disks": full_disks, "full-memory": full_memory}}
-LIMITS = ("full-disks", "full-memory")
-MIGRATIONS = ("live-migration", "way-back")
-# No application may survive both. They show that a scenario can fail.
-SABOTAGE = {"emptied-tree": emptied_tree, "stopped-servers": stopped_servers}
+    if server == MIGRATION:
+        events = applicable(MIGRATIONS)
+    else:
+        # ZooKeeper has no state of full memory from which it returns.
+        limits = {CONTROL: {"full-disks": full_disks}, TROUPE: LIMITS}[server]
+        events = applicable(COMMON) | application.own_events(server) | applicable(limits | FAILOVER)
+    return {event: act for event, act in events.items() if event in (selected or events)}

@@ -40,6 +40,11 @@ def superuser(connect):
         harness.close_client(client)
 
 
+def ephemeral_owners(connect: str) -> set[int]:
+    with superuser(connect) as client:
+        return {stat.ephemeralOwner for _, stat in harness.tree_through(client).values()} - {0}
+
+
 def close_and_keep_logs(ensemble, prefix):
     for node in ensemble.nodes:
         with contextlib.suppress(FileNotFoundError):
@@ -64,10 +69,6 @@ class Measured(zoo_servers.ZooServers):
             while subprocess.run(["mount", "-o", f"remount,size={size}", self.data(node)], capture_output=True).returncode != 0:
                 size += 4096
                 assert size < 2 * DISK_BYTES, f"cannot resize {self.data(node)}"
-
-    def has_ephemerals(self):
-        with superuser(self.connect) as client:
-            return any(stat.ephemeralOwner for _, stat in harness.tree_through(client).values())
 
     def usage(self):
         """The CPU seconds of all processes so far, and the highest resident memory of any of them in MiB."""

@@ -9,7 +9,6 @@ import concurrent.futures
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import tempfile
 import zipfile
@@ -18,6 +17,7 @@ import harness
 import packages
 import servers
 from application import JAVA, LOG4J
+from results import FAILED, SURVIVED, Attempt
 
 JUNIT = ("org.junit.jupiter:junit-jupiter:5.14.2", "org.junit.platform:junit-platform-launcher:1.14.2")
 SHIM = ("shim/RunTests.java", "shim/ExternalServer.java")
@@ -25,7 +25,7 @@ CURATOR_VERSION = "5.9.0"
 CURATOR_ABSTRACT_CLASSES = (".TestEventOrdering", ".TestInterProcessMutexBase")
 CLASSES_AT_ONCE = 4  # The tests mostly wait.
 CLASS_DEADLINE_S = 1800
-PASSED, FAILS_ON_BOTH, DIFFERS = "passed", "fail on both", "differ"
+PASSED, REPEATED, FAILS_ON_BOTH, DIFFERS = "passed", "passed when repeated", "fail on both", "differ"
 # The subclasses of ClientBase that test a client against one server, and do not reach into the server's classes.
 ZOOKEEPER_CLASSES = """GetAllChildrenNumberTest GetEphemeralsTest RemoveWatchesCmdTest SaslAuthTest ZKUtilTest ZooKeeperTest
 test.ACLRootTest test.AsyncOpsTest test.AuthTest test.BufferSizeTest test.ChrootAsyncTest test.ChrootClientTest test.ChrootTest
@@ -71,10 +71,10 @@ def _failures(results):
 
 
 class Suite:
-    def __init__(self, name):
+    def __init__(self, name, logs):
         self.name = name
         self.classpath, self.classes = SUITES[name]()
-        self.logs = packages.ROOT / "logs" / name
+        self.logs = logs
         self.commands = {"troupe": [os.path.abspath(harness.EXECUTABLE), "node", "--zoo-cfg={}", "--set=ballast=false"],
                          "zookeeper": servers.zookeeper_command("{}")}
 
@@ -104,19 +104,21 @@ class Suite:
         except subprocess.CalledProcessError as error:
             results = different = failed = {whole: f"the JVM has ended with code {error.returncode}"}
             on_both = {}
-        verdicts = {test: DIFFERS if test in different else FAILS_ON_BOTH if test in on_both else PASSED for test in results}
-        lines = [f"    {_short_name(test)}: {verdicts[test].replace(PASSED, 'passed when repeated')}: {failed[test][:200]}" for test in failed]
+        verdicts = {test: DIFFERS if test in different else FAILS_ON_BOTH if test in on_both else REPEATED if test in failed else PASSED
+                    for test in results}
+        lines = [f"    {_short_name(test)}: {verdicts[test]}: {failed[test][:200]}" for test in failed]
         print("\n".join([f"{name}: {dict(collections.Counter(verdicts.values()))}", *lines]), flush=True)
         return verdicts
 
     def run(self, pattern):
-        """A row of the table."""
-        shutil.rmtree(self.logs, ignore_errors=True)
-        self.logs.mkdir(parents=True)
         with concurrent.futures.ThreadPoolExecutor(CLASSES_AT_ONCE) as pool:
             classes = pool.map(self.run_class, filter(re.compile(pattern).search, self.classes))
             verdicts = {test: verdict for one in classes for test, verdict in one.items()}
         listed = re.findall(r"(?m)^[\w.]+", (packages.SOURCES.parent / "differences.txt").read_text())
         unlisted = sorted({_short_name(test) for test, verdict in verdicts.items() if verdict == DIFFERS} - set(listed))
         counts = collections.Counter(verdicts.values())
-        return {"suite": self.name, **{verdict: counts[verdict] for verdict in (PASSED, FAILS_ON_BOTH, DIFFERS)}, "not listed": " ".join(unlisted)}
+        reasons = [f"{test} fails only on Troupe, and differences.txt does not list it" for test in unlisted]
+        if not counts[PASSED]:
+            reasons.append("no test has passed")
+        return Attempt({"as listed": FAILED if reasons else SURVIVED}, reasons=reasons,
+                       figures={verdict: counts[verdict] for verdict in (PASSED, REPEATED, FAILS_ON_BOTH, DIFFERS)})

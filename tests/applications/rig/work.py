@@ -2,6 +2,7 @@
 
 import itertools
 import threading
+import time
 
 from application import Failure
 
@@ -14,18 +15,27 @@ class Work:
         self._application = application
         self._started = 0
         self._last_error = None
+        self._pauses_s = []
         self._stopped = threading.Event()
         threading.Thread(target=self._write, daemon=True).start()
 
     def _write(self):
+        due = time.monotonic()
         for self._started in itertools.count(1):
             try:
                 self._application.write(self._started)
+                self._pauses_s.append(time.monotonic() - due)
+                due = time.monotonic() + PAUSE_S
                 self.acknowledged.append(self._started)
             except Exception as error:  # Any write may fail during an event.
                 self._last_error = error
             if self._stopped.wait(PAUSE_S):
                 return
+
+    def take_longest_pause_s(self) -> float:
+        """The longest time from the start of a piece of work until it or a later one succeeded, since the last call."""
+        pauses_s, self._pauses_s = self._pauses_s, []
+        return max(pauses_s)
 
     def stop(self):
         self._stopped.set()

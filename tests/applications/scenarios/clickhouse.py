@@ -21,7 +21,6 @@ def query(port, text):
 
 class Scenario(Application):
     version = "18.16.1"
-    resumes_sessions = False  # Its client opens a new session with each connection, on ZooKeeper too.
 
     def install(self):
         self.executable = packages.debian(f"clickhouse-server={self.version}*") / "usr/sbin/clickhouse-server"
@@ -52,6 +51,9 @@ class Scenario(Application):
     def read(self):
         tables = [list(map(int, rows.split())) for rows in self.ask_running("SELECT number FROM work").values()]
         return [number for number in tables[0] if all(table.count(number) == 1 for table in tables)]
+
+    def is_redundant(self) -> bool:
+        return len({query(port, "SELECT count() FROM work") for port in PORTS}) == 1
 
     def active(self):
         leaders = [port for port, answer in self.ask_running("SELECT is_leader FROM system.replicas").items() if answer == "1\n"]

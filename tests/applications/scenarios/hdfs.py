@@ -4,7 +4,7 @@ import shutil
 
 import harness
 import packages
-from application import SESSION_TIMEOUT_MS, Application, hadoop_xml
+from application import DEADLINE_S, SESSION_TIMEOUT_MS, Application, hadoop_xml
 
 PORTS = (8021, 8022)
 NAMENODE, CONTROLLER = "org.apache.hadoop.hdfs.server.namenode.NameNode", "org.apache.hadoop.hdfs.tools.DFSZKFailoverController"
@@ -51,4 +51,4 @@ class Scenario(Application):
         log = harness.ServerLog(self.logs / f"{controller}.log").from_now()
         self.replace(work, controller.replace("controller", "namenode"))
         # Without a standby, nobody would try to take over during the next event.
-        log.wait_for("entered state: SERVICE_HEALTHY", deadline_s=self.deadline_s, pause_s=1)
+        log.wait_for("entered state: SERVICE_HEALTHY", deadline_s=DEADLINE_S, pause_s=1)

@@ -8,6 +8,7 @@ PORTS = (7001, 7002)
 
 class Scenario(Application):
     version = "1.4.3"
+    work_znodes = r"/work/IDEALSTATES/\d+"
 
     def install(self):
         self.classpath = packages.javac(packages.maven(f"org.apache.helix:helix-core:{self.version}"), "Driver.java", "HelixDriver.java")

@@ -8,6 +8,7 @@ BROKERS = (1, 2, 3)
 
 class Scenario(Application):
     version = "3.9.1"
+    work_znodes = r"/kafka/brokers/topics/work-\d+"
     with_acls = False
     flags = []
     settings = {}
@@ -41,6 +42,9 @@ class Scenario(Application):
 
     def wait_for_brokers(self):
         self.wait_for(lambda: self.driver.ask("brokers") == "3", "all brokers are registered")
+
+    def is_redundant(self) -> bool:
+        return self.driver.ask("brokers") == "3" and self.driver.ask("in-sync") == "true"
 
     def own_events(self, server):
         return {"reassignment": self.reassign}

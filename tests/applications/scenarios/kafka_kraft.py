@@ -12,7 +12,7 @@ MIGRATING = {**KRAFT, "zookeeper.metadata.migration.enable": "true"}
 
 
 class Scenario(kafka.Scenario):
-    left_out = (*events.COMMON, *events.LIMITS, *events.MIGRATIONS)
+    left_out = (*events.COMMON, *events.LIMITS, *events.MIGRATIONS, *events.FAILOVER)
 
     def own_events(self, server):
         return {"KRaft": self.migrate_to_kraft}

@@ -56,6 +56,9 @@ class Scenario(Application):
     def read(self):
         return map(int, self.sql("SELECT number FROM work").split())
 
+    def is_redundant(self) -> bool:
+        return self.sql("SELECT sync_state FROM pg_stat_replication") == "sync\n"
+
     def active(self):
         port = int(self.sql("SHOW port"))
         members = json.loads(http(f"http://127.0.0.1:{port + REST}/cluster"))["members"]

@@ -12,6 +12,7 @@ HTTP = 2000  # the distance of a broker's HTTP port
 
 class Scenario(Application):
     version = "4.0.7"
+    work_znodes = r"/ledgers/\d+/\d+/L\d+"
 
     def install(self):
         libraries = packages.maven(f"org.apache.pulsar:pulsar-broker:{self.version}", boms=(f"org.apache.pulsar:pulsar:{self.version}",))

@@ -21,6 +21,7 @@ CONFIGSET = {
 
 class Scenario(Application):
     version = "9.10.1"
+    work_znodes = r"/aliases\.json"
 
     def install(self):
         self.classpath = packages.javac(packages.maven(f"org.apache.solr:solr-core:{self.version}",

@@ -11,6 +11,7 @@ PACKAGE = "org.apache.hadoop.yarn.server.resourcemanager"
 
 class Scenario(Application):
     version = "3.5.0"
+    work_znodes = r"/rmstore/ZKRMStateRoot/RMAppRoot/application_\w+"
 
     def install(self):
         artifacts = (f"org.apache.hadoop:hadoop-{name}:{self.version}" for name in ARTIFACTS)

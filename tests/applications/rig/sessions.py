@@ -1,0 +1,39 @@
+"""Follows each session that owns an ephemeral znode, for as long as its process runs."""
+
+import re
+import subprocess
+
+import harness
+from application import Application
+from servers import ephemeral_owners
+
+
+class Sessions:
+    def __init__(self, application: Application) -> None:
+        self._application = application
+        self.followed: dict[int, int] = {}  # the process id by session
+        self.lost: list[str] = []
+
+    def _connected(self) -> dict[int, int]:
+        """The process id by session. The servers know each session's client port, and the kernel knows that port's process."""
+        sessions = {}
+        for address in self._application.servers.addresses:
+            connections = harness.four_letter_word(address, "cons", harness.PATIENCE_S)
+            sessions.update(re.findall(r":(\d+)\[.*\bsid=(0x[0-9a-f]+)", connections))
+        sockets = subprocess.run(["ss", "-Htnp", "state", "established"], capture_output=True, text=True, check=True).stdout
+        return {int(sessions[port], 16): int(pid) for port, pid in re.findall(r":(\d+) .*?pid=(\d+)", sockets) if port in sessions}
+
+    def update(self) -> None:
+        """Waits until each session has either reconnected or ended, and adds those that have ended to `lost`."""
+        self._application.wait_for(self._try_update, "each session has reconnected or ended")
+
+    def _try_update(self) -> bool:
+        names = self._application.names_by_pid()
+        connected = self._connected()
+        owners = ephemeral_owners(self._application.servers.connect)
+        absent = {session for session, pid in self.followed.items() if pid in names and session not in connected}
+        if absent & owners:
+            return False
+        self.lost += [f"{names[self.followed[session]]} has lost its session {session:#x}" for session in absent]
+        self.followed = {session: pid for session, pid in connected.items() if session in owners and pid in names}
+        return True
