@@ -17,16 +17,17 @@ public class DubboProgram {
 
     public static void main(String[] arguments) throws Exception {
         String name = arguments[1];
-        DubboBootstrap.getInstance().application(name.split("-")[0]).registry(new RegistryConfig(arguments[0]))
-            .protocol(new ProtocolConfig("dubbo", Integer.parseInt(arguments[2]))).start();
+        DubboBootstrap bootstrap = DubboBootstrap.getInstance().application(name.split("-")[0]).registry(new RegistryConfig(arguments[0]))
+            .protocol(new ProtocolConfig("dubbo", Integer.parseInt(arguments[2])));
         if (!name.equals("driver")) {
-            export("relay", group -> group.isEmpty() ? name : find(group).call(""));
+            bootstrap.service(service("relay", group -> group.isEmpty() ? name : find(group).call(""))).start();
             Thread.currentThread().join();
         }
+        bootstrap.start();
         Service relay = find("relay");
         Driver.serve((command, argument) -> switch (command) {
             case "write" -> {
-                export(argument, ignored -> argument);
+                service(argument, ignored -> argument).export();
                 yield written.add(relay.call(argument));
             }
             case "read" -> written.stream().map(relay::call).toList();
@@ -35,12 +36,12 @@ public class DubboProgram {
         });
     }
 
-    static void export(String group, Service implementation) {
+    static ServiceConfig<Service> service(String group, Service implementation) {
         ServiceConfig<Service> service = new ServiceConfig<>();
         service.setInterface(Service.class);
         service.setGroup(group);
         service.setRef(implementation);
-        service.export();
+        return service;
     }
 
     static Service find(String group) {
