@@ -46,6 +46,18 @@ bool prefers_rewrite(const table_store& store, const sorted_rows::write_cost& co
          free_space_for(store).value_or(0) >= cost.rewrite_bytes / 4 * 5 + space_for_log_bytes;
 }
 
+/// LMDB reuses the pages that a commit has freed only after one more commit. Without that commit, scattered deletes would take new
+/// pages for two checkpoints in a row, which a nearly full disk may not have.
+void reuse_pages_if_space_is_short(table_store& store, std::size_t write_bytes) {
+  if (free_space_for(store).value_or(UINTMAX_MAX) / 8 >= write_bytes) return;
+  store.ensure_room(write_bytes);
+  const auto txn = store.begin(table_txn::mode::write);
+  const auto record = txn->get(table_checkpoint, key_checkpoint);
+  if (!record) return;
+  txn->put(table_checkpoint, key_checkpoint, std::string(*record));
+  txn->commit();
+}
+
 }  // namespace
 
 lmdb_state::lmdb_state(std::filesystem::path directory, std::size_t map_size_bytes, medium& on)
@@ -121,7 +133,10 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
   const auto write_whole = [&] {
     if (delta.entries.size() < many_rows) return write_rows(*env_, delta, sum_);
     const sorted_rows sorted(delta);
-    if (!prefers_rewrite(*env_, sorted.estimate(*env_, rows()))) return write_rows(*env_, delta, sum_);
+    if (const auto cost = sorted.estimate(*env_, rows()); !prefers_rewrite(*env_, cost)) {
+      reuse_pages_if_space_is_short(*env_, cost.in_place_bytes);
+      return write_rows(*env_, delta, sum_);
+    }
     env_->reopen();  // LMDB keeps the page buffers of earlier transactions, and the new file has its own.
     const auto replacement = env_->begin_replacement(table_checkpoint + 1);
     read_ahead(*env_, true);
