@@ -156,8 +156,8 @@ class RunawayClient(harness.EnsembleTest):
         self.writer = self.client(timeout=60)
         self.writer.ensure_path("/junk")
 
-    def file_mb(self, node, store):
-        return os.path.getsize(f"{self.volumes[node]}/data/{store}/data.mdb") >> 20
+    def used_mb(self, node):
+        return shutil.disk_usage(self.volumes[node]).used >> 20
 
     def try_create(self, prefix):
         """The value is too large to wait for room, so a refusal closes the connection."""
@@ -182,7 +182,7 @@ class RunawayClient(harness.EnsembleTest):
         return wait_until(lambda: self.try_create("/kept-"), "writes resume")
 
     def wait_for_space(self, nodes):
-        wait_until(lambda: all(self.file_mb(node, "state") < 32 for node in nodes), "the checkpoints are compacted")
+        wait_until(lambda: all(self.used_mb(node) < self.volume_mb / 2 for node in nodes), "the files are compacted")
 
     def test_1_a_busy_value_takes_a_share_of_the_volume_unless_the_key_is_set(self):
         self.ensemble.configure(1, {"log-retain-bytes": '"1GiB"'})
@@ -215,7 +215,7 @@ class RunawayClient(harness.EnsembleTest):
             resumed_s = time.monotonic() - deleted_at
             self.wait_for_space(others)
             print("writes resumed after %.1f s; the space was back after %.1f s; MiB used: %s" %
-                  (resumed_s, time.monotonic() - deleted_at, [shutil.disk_usage(self.volumes[n]).used >> 20 for n in others]))
+                  (resumed_s, time.monotonic() - deleted_at, [self.used_mb(node) for node in others]))
             wait_until(lambda: os.path.exists(state + "/data.mdb.incoming"), "the victim compacts its checkpoint")
             self.ensemble.kill(victim)
             fcntl.flock(reader, fcntl.LOCK_UN)
