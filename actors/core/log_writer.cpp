@@ -236,8 +236,12 @@ void log_writer::check_space() {
 
 /// On a disk with room, the log keeps its free pages, because it needs them again before the next checkpoint.
 void log_writer::compact_if_due() {
-  if (!space_low_ || !takes_part_ || flusher_busy_) return;
-  if (persistence::is_log_worth_compacting({log_->size_bytes(), log_->reusable_bytes()})) compactor_.run(*log_, env_);
+  if (!takes_part_ || flusher_busy_ || log_->size_bytes() < persistence::least_compaction_bytes) return;
+  if (env_.free_bytes() >= settings_.min_free_bytes) return;
+  const persistence::file_usage usage{log_->size_bytes(), log_->reusable_bytes()};
+  // Even while writes go on, the checkpoint may need this space for its own compaction.
+  const bool is_space_needed = space_low_ || usage.reusable_bytes >= settings_.min_free_bytes / 3;
+  if (is_space_needed && persistence::is_log_worth_compacting(usage)) compactor_.run(*log_, env_);
 }
 
 /// Damage is found while the others still have what it hit, not when a node that lags needs it.

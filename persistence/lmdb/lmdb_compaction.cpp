@@ -18,8 +18,9 @@ std::uint64_t require_free_space(const std::filesystem::path& file, std::uint64_
   const auto free_bytes = std::filesystem::space(file, error).available;
   if (error) fail_file(file, "read its free space", error.value());
   if (free_bytes < needed_bytes)
-    throw storage_error(file.string() + ": needs " + std::to_string(needed_bytes >> 20) + " MiB of free space, but " +
-                        std::to_string(free_bytes >> 20) + " MiB are free; delete more znodes, or free some space");
+    throw storage_error(file.string() + ": needs " + std::to_string((needed_bytes >> 20) + 1) +
+                        " MiB of free space, but " + std::to_string(free_bytes >> 20) +
+                        " MiB are free; delete more znodes, or free some space");
   return free_bytes;
 }
 
@@ -47,12 +48,12 @@ void copy_rows(lmdb_env& from, std::size_t tables, lmdb_replacement& to, std::ui
 }  // namespace
 
 std::optional<std::string> lmdb_env::compact() {
-  constexpr std::size_t slack_bytes = std::size_t{4} << 20;
+  constexpr std::size_t slack_bytes = std::size_t{1} << 20;
   const auto live_bytes = used_bytes() - reusable_bytes();
   const bool was_reading_ahead = read_ahead_;
   std::optional<lmdb_replacement> replacement;
   try {
-    const auto free_bytes = require_free_space(file_, 2 * live_bytes + slack_bytes);
+    const auto free_bytes = require_free_space(file_, live_bytes / 2 * 3 + slack_bytes);
     replacement.emplace(*this);
     read_ahead(true);
     copy_rows(*this, tables_.size(), *replacement, free_bytes / 4);
