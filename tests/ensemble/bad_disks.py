@@ -158,7 +158,7 @@ class Disks(unittest.TestCase):
 
     def client_of_full_node(self, settings):
         """The node has the znodes /queue/0 to /queue/4."""
-        self.ensemble = harness.Ensemble(1, {"ballast": "false", **settings})
+        self.ensemble = harness.Ensemble(1, {"ballast": "false", "max-session-timeout": "600s", **settings})
         self.addCleanup(self.ensemble.close)
         filler = self.client(1)
         for item in range(5):
@@ -166,7 +166,7 @@ class Disks(unittest.TestCase):
         filler.stop()
         self.stop_and_make_nearly_full([1])
         self.ensemble.tool("up", "--dir=" + self.ensemble.directory)
-        return self.client(1, timeout=40)
+        return self.client(1, timeout=600)
 
     def test_a_consumer_empties_a_queue_while_the_producers_of_its_session_are_refused(self):
         client = self.client_of_full_node({})

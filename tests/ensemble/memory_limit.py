@@ -97,7 +97,7 @@ class MemoryLimit(harness.EnsembleTest):
         for path in paths[1:]:
             removal.delete(path)
         self.assertEqual(set(removal.commit()), {True})
-        client.create("/again", value)
+        newcomer.create("/again", value)
         self.ensemble.wait_for_metric(self.small, "memory_state", equal=0)
 
 

@@ -108,7 +108,7 @@ class SmallDisk(harness.EnsembleTest):
             except ConnectionLoss:
                 return None
         self.written.append(wait_until(taken, "writes are taken again"))
-        self.assertEqual(self.writer.client_id, session)
+        self.assertEqual(wait_until(lambda: self.writer.client_id, "the client is connected"), session)
         self.check_written()
 
     def test_2_nodes_that_cannot_write_stop_and_say_why_and_serve_again_when_there_is_room(self):

@@ -55,6 +55,7 @@ void refused_writes::on_tick(effects& fx) {
     client->refusal.is_listed = true;
     listed_.push_back(client->id);
   }
+  prompt_reconnects(fx);
   log(waiting_count, fx);
 }
 
@@ -94,12 +95,26 @@ void refused_writes::answer(connection& client, std::uint64_t number, zk::err er
   const auto& request = *client.queue.find(number);
   const bool is_application = !client.takes_limit_errors();
   if (is_application) ++failed_count_;
+  // ClickHouse's session ends with its connection.
+  if (error == connection_loss && !client.looks_for_keeper) first_loss_ms_.try_emplace(client.id, clock_.uptime_ms());
   // The C client's zoo_multi ignores the code in the header, and aborts its process if no result follows. ClickHouse
   // ends its session if one does.
   const bool needs_result = request.op == zk::op::multi && is_application && !client.looks_for_keeper;
   replies_.complete(client, number, after_reply::keep_open, fx, [&](jute::writer& out) {
     write_reply_header(out, request.xid, replica_.zxid(), error);
     if (needs_result) write_failed_multi(out, 1, 0, error);
+  });
+}
+
+void refused_writes::prompt_reconnects(effects& fx) {
+  std::erase_if(first_loss_ms_, [&](const auto& entry) {
+    auto* client = connections_.find(entry.first);
+    if (!client) return true;
+    // An idle connection is closed earlier, because no request fails with it.
+    const bool is_idle = client->queue.empty() && client->deferred_frames.empty();
+    if (clock_.uptime_ms() - entry.second < sessions_.timeout_ms_of(*client) / (is_idle ? 3 : 2)) return false;
+    connections_.close(*client, fx);
+    return true;
   });
 }
 

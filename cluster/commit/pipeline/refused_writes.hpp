@@ -2,11 +2,15 @@
 /// The writes that the leader has refused for lack of disk space or memory.
 ///
 /// Applications know no error for that, because ZooKeeper exits instead. So such a write gets no reply, and is sent to the leader
-/// again after each ping. A write that cannot wait gets the code CONNECTIONLOSS, which applications retry. Its connection stays, so
-/// that the reads and deletes behind it get through. Kafka retries without a pause, so that reply waits for the next tick.
+/// again after each ping. A write that cannot wait gets the code CONNECTIONLOSS, which applications retry. Its connection stays for now,
+/// so that the reads and deletes behind it get through. Kafka retries without a pause, so that reply waits for the next tick.
+///
+/// Curator waits for a reconnect after that code, and gives up its session if none comes within the session timeout. So the connection
+/// is closed once, after a third to a half of that time.
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -51,6 +55,7 @@ class refused_writes {
   bool wait_or_retry(connection&, effects&);
   void fail_first(connection&, effects&);
   void answer(connection&, std::uint64_t number, zk::err, effects&);
+  void prompt_reconnects(effects&);
   void log(std::size_t waiting_count, effects&);
 
   const settings& settings_;
@@ -62,7 +67,8 @@ class refused_writes {
   write_submitter& writes_;
   reply_sequencer& replies_;
   const work_budget& budget_;
-  std::deque<conn_id> listed_;  ///< the connections that the next tick looks at, each once
+  std::deque<conn_id> listed_;                     ///< the connections that the next tick looks at, each once
+  std::map<conn_id, std::int64_t> first_loss_ms_;  ///< the uptime at which a connection first got the code
   std::string last_reason_;
   std::size_t failed_count_ = 0;  ///< since the last line in the server log
   std::int64_t next_log_ms_ = 0;

@@ -79,6 +79,20 @@ TEST_CASE_FIXTURE(full_disks, "a large refused write fails at the next tick") {
   CHECK_FALSE(c.ended());
 }
 
+TEST_CASE_FIXTURE(full_disks, "a reconnect follows the code well within the session timeout") {
+  refuse(c, "/a", std::string(4096, 'x'));
+  for (int i = 0; i < 4; ++i) e.tick(1000);
+  SUBCASE("after a third of it if the connection is idle") {}
+  SUBCASE("after half of it otherwise") {
+    refuse(c, "/b");
+    e.tick(1000);
+  }
+  CHECK_FALSE(c.ended());
+  e.tick(1000);
+  CHECK(c.ended());
+  CHECK(e.db().find("/lock") != nullptr);
+}
+
 TEST_CASE_FIXTURE(full_disks, "of pipelined refused writes only the last one waits") {
   c.send(op::create, create_body("/a"));
   refuse(c, "/b");
@@ -123,7 +137,7 @@ TEST_CASE_FIXTURE(full_disks, "the write of a client that does not ping fails af
   CHECK(delays == std::vector{true, false, true, false});  // The gateway knew of the waits before and after one retry.
 }
 
-TEST_CASE("ClickHouse gets a code that it retries, and no byte after it") {
+TEST_CASE("ClickHouse gets a code that it retries, no byte after it, and keeps its connection") {
   for (const bool announced : {false, true}) {
     ensemble e{1, {.clickhouse_keeper = announced}};
     client c{e};
@@ -135,6 +149,8 @@ TEST_CASE("ClickHouse gets a code that it retries, and no byte after it") {
     const auto reply = c.take().value();
     CHECK(reply.error() == commit::connection_loss);
     CHECK(reply.rest().done());
+    for (int i = 0; i < 6; ++i) e.tick(1000);
+    CHECK_FALSE(c.ended());
   }
 }
 
