@@ -88,7 +88,8 @@ finding misplaced_node(const ensemble_view& view, const node_report& report) {
   if (!report.listed_members.empty()) {
     found.remedies.push_back({"If this machine is to be " + name +
                               ", write its address into the files of the other nodes, and reload them. If they have "
-                              "it, check DNS and the firewall, or start this node without data."});
+                              "it, stop any other machine that their server logs show as connected with this id. "
+                              "Otherwise check DNS and the firewall, or start this node without data."});
     found.remedies.push_back(stop);
     return found;
   }
