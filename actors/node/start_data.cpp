@@ -94,7 +94,7 @@ void change_data(const start_plan& plan, persistence::volume& disk, backup::envi
       break;
     case data_change::return_to_member:
       env.warn(
-          "`members` lists the original ensemble again, so this node returns to its data as a member. Any writes that "
+          "`members` lists other voters again, so this node returns to its data as a member. Any writes that "
           "it has accepted standalone are only in " +
           put_back_last_data(data, disk).string());
       break;

@@ -31,13 +31,14 @@ bool returns_to_member(const node_config& file, const persistence::directory_sta
   if (!*before.members) return false;
   const auto listed = file.membership();
   const auto earlier = before.earlier_file->value_or(zab::membership{});
-  // Under a file with only new addresses, the clone is meant to grow into an ensemble of its own.
+  // A clone that was listed as a member may have peers already, and grows under a file with only new addresses.
+  const bool was_never_listed = !*found.members && !*found.origin;
   const bool lists_original =
       zab::shares_address(listed, earlier) || zab::shares_address(listed, before.members->value());
   const auto& ancestors = found.history->ancestors;
   const bool is_parent =
       *before.ensemble_id == 0 || (!ancestors.empty() && ancestors.front().id == *before.ensemble_id);
-  if (past.is_unwritten && lists_original && is_parent) return true;
+  if (past.is_unwritten && (was_never_listed || lists_original) && is_parent) return true;
   // Files that were never copied, and are back at the member's address, were not a clone, whatever clients wrote.
   const auto* own = earlier.find(file.id);
   return !*found.is_copy && !*before.is_copy && own != nullptr && own->address == listed.find(file.id)->address &&

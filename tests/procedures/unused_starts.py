@@ -53,6 +53,16 @@ class UnusedStarts(EditScenario):
         ensemble.start(3)
         self.assert_survives(ensemble, 1)
 
+    def test_all_members_move_and_one_new_machine_boots_under_the_stock_file(self):
+        old = self.ensemble_with_data()
+        old.stop()
+        ensemble = self.machines()
+        for node in ensemble.nodes:
+            DiskSnapshot(old, node).copy_to(ensemble, node)
+        self.boot_standalone(ensemble, 2, use=None)
+        ensemble.start()
+        self.assert_survives(ensemble, 1)
+
 
 if __name__ == "__main__":
     harness.main()
