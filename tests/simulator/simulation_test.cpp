@@ -297,7 +297,7 @@ TEST_CASE("a node whose own log fills its disk trims it or refuses writes, and n
     o.small_disk = 120 + static_cast<int>(seed) * 5;
     auto r = run(the_stage(), o);
     CAPTURE(seed);
-    CHECK(r.good);
+    CHECK_MESSAGE(r.good, r.what);
     CHECK(r.counts["disk: disk full"] == 0);
     low += r.counts["disk filled by its node"], refused += r.counts["refused: no space"];
   }
