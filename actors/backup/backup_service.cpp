@@ -158,7 +158,18 @@ class lane_host final : public backup::task_host, backup::throttle {
 
   std::uint64_t spare_disk_bytes() override {
     if (!reusable_bytes_) reusable_bytes_ = backup::node_log(node_).reusable_bytes();
-    return backup::spare_disk_bytes(persistence::free_bytes(options_.data), *reusable_bytes_, options_.reserve_bytes);
+    return backup::spare_disk_bytes(persistence::free_bytes(options_.data), *reusable_bytes_ + reusable_in_checkpoint(),
+                                    options_.reserve_bytes);
+  }
+
+  /// The node counts these free pages too. This is an estimate, because another thread may have that LMDB file open: a row takes up to
+  /// twice its size.
+  std::uint64_t reusable_in_checkpoint() const {
+    std::error_code error;
+    const std::uint64_t file_bytes = std::filesystem::file_size(options_.data / "state" / "data.mdb", error);
+    const std::uint64_t live_bytes = 2 * signals_.tree_bytes;
+    if (error || live_bytes == 0 || live_bytes >= file_bytes) return 0;
+    return std::min<std::uint64_t>(file_bytes - live_bytes, options_.reserve_bytes / 2);
   }
 
   void require_memory_for_tree() override { refuse_if(memory_.shortage_at_start(signals_.tree_bytes)); }
