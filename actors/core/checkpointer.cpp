@@ -3,9 +3,30 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
+#include "persistence/checkpoint/mass_deletes.hpp"
+
 namespace troupe::actors {
+
+namespace {
+
+/// Scattered deletes need a new page each, but none once their neighbours are deleted too. So a checkpoint of deletes that waits for
+/// space takes in the following checkpoints, within a share of the memory.
+bool can_take_in_more(const tree::state_delta& delta, std::size_t memory_bytes) {
+  std::size_t bytes = 0;
+  for (const auto& row : delta.entries) bytes += sizeof row + row.value.size();
+  return !delta.partial && bytes <= memory_bytes / 8 && persistence::is_mostly_deletes(delta);
+}
+
+void take_in(tree::state_delta& earlier, tree::state_delta later) {
+  earlier.zxid = later.zxid;
+  earlier.partial = later.partial;
+  std::ranges::move(later.entries, std::back_inserter(earlier.entries));
+}
+
+}  // namespace
 
 checkpointer::checkpointer(caf::actor_config& cfg, checkpointer_settings settings, const environment& env,
                            checkpointer_stats& stats, std::unique_ptr<persistence::state_store> state)
@@ -75,15 +96,27 @@ msg::installed checkpointer::install(const zab::snap_chunk& chunk) {
 void checkpointer::write_waiting() {
   if ((!waiting_ && !next_part_) || !readers_.empty() || installing_) return;
   const auto before_us = env_.monotonic_us();
+  // Such a part was accepted when it first lacked space. The commit actor must hear that only once.
+  bool is_accepted = next_part_ && can_take_in_more(*next_part_, settings_.memory_bytes);
+  if (is_accepted && waiting_) {
+    take_in(*next_part_, take_part());
+    is_accepted = false;
+  }
   if (!next_part_) next_part_ = take_part();
-  if (!make_room_for(*next_part_)) return;
+  if (!make_room_for(*next_part_)) {
+    if (is_accepted)
+      to_.commit.send(msg::space{true, env_.free_bytes()});  // The last deletes may be too few for a checkpoint.
+    else if (can_take_in_more(*next_part_, settings_.memory_bytes))
+      to_.commit.send(msg::checkpoint_accepted{});
+    return;
+  }
   const auto zxid = next_part_->zxid;
   const bool partial = next_part_->partial;
   state_->write(*next_part_);
   next_part_.reset();
   stats_.checkpoint_writes.add(static_cast<std::uint64_t>(env_.monotonic_us() - before_us));
   if (waiting_) return own_inbox().send(msg::turn{});
-  to_.commit.send(msg::checkpoint_accepted{});
+  if (!is_accepted) to_.commit.send(msg::checkpoint_accepted{});
   if (!partial) announce_checkpoint(zxid);
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/tree/state_changes.hpp"
+#include "persistence/checkpoint/mass_deletes.hpp"
 #include "persistence/checkpoint/sorted_rows.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
 #include "persistence/store/file_io.hpp"
@@ -44,6 +45,33 @@ bool prefers_rewrite(const table_store& store, const sorted_rows::write_cost& co
   constexpr std::size_t space_for_log_bytes = std::size_t{64} << 20;
   return cost.in_place_bytes >= std::max(large_write_bytes, cost.rewrite_bytes / 3 * 2) &&
          free_space_for(store).value_or(0) >= cost.rewrite_bytes / 4 * 5 + space_for_log_bytes;
+}
+
+/// The new pages that a write in place needs, or nothing if the disk lacks them.
+std::optional<std::size_t> fit_in_place(table_store& store, const tree::state_delta& delta,
+                                        std::size_t estimate_bytes) {
+  const auto free_bytes = free_space_for(store);
+  if (!free_bytes || estimate_bytes <= *free_bytes / 4) return estimate_bytes;
+  if (!is_mostly_deletes(delta)) {
+    const bool fits = estimate_bytes < large_write_bytes || estimate_bytes <= *free_bytes + store.reusable_bytes();
+    return fits ? std::optional(estimate_bytes) : std::nullopt;
+  }
+  // Deletes are not refused on a nearly full disk, so the transaction log needs the rest of the space.
+  const auto room_bytes = *free_bytes / 3 + store.reusable_bytes();
+  if (estimate_bytes > room_bytes) estimate_bytes = bytes_to_delete_in_order(store, delta);
+  return estimate_bytes <= room_bytes ? std::optional(estimate_bytes) : std::nullopt;
+}
+
+/// In key order, LMDB reuses each page that deletes have emptied within the same transaction.
+std::vector<const tree::state_entry*> in_write_order(const tree::state_delta& delta) {
+  std::vector<const tree::state_entry*> rows;
+  rows.reserve(delta.entries.size());
+  const auto add = [&](const tree::state_entry& row) { rows.push_back(&row); };
+  if (delta.entries.size() >= many_rows && is_mostly_deletes(delta))
+    sorted_rows(delta).for_each(add);
+  else
+    std::ranges::for_each(delta.entries, add);
+  return rows;
 }
 
 /// LMDB reuses the pages that a commit has freed only after one more commit. Without that commit, scattered deletes would take new
@@ -195,9 +223,10 @@ bool lmdb_state::make_room_for(const tree::state_delta& delta, std::size_t free_
     if (!delta.partial && !unfinished_) {
       if (delta.entries.size() < many_rows) return true;
       const auto cost = sorted_rows(delta).estimate(*env_, rows());
-      if (cost.in_place_bytes < large_write_bytes || prefers_rewrite(*env_, cost)) return true;
-      if (cost.in_place_bytes <= free_memory_bytes / 2)
-        return cost.in_place_bytes <= free_space_for(*env_).value_or(cost.in_place_bytes) + env_->reusable_bytes();
+      if (prefers_rewrite(*env_, cost)) return true;
+      const auto in_place_bytes = fit_in_place(*env_, delta, cost.in_place_bytes);
+      if (!in_place_bytes) return false;
+      if (*in_place_bytes < large_write_bytes || *in_place_bytes <= free_memory_bytes / 2) return true;
     }
     if (stage_parts()) return true;
     std::size_t bytes = 0;
@@ -233,7 +262,8 @@ state_sum lmdb_state::write_rows(table_store& to, const tree::state_delta& delta
       auto txn = to.begin(table_txn::mode::write);
       sum = before ? *before : sum_of(*txn);
       auto last = last_keys(*txn);
-      for (auto& e : delta.entries) {
+      for (const auto* row : in_write_order(delta)) {
+        const auto& e = *row;
         auto table = index_of(e.where);
         auto former = txn->get(table, e.key);
         if (former) {

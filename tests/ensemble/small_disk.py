@@ -7,6 +7,7 @@ import ctypes
 import fcntl
 import functools
 import os
+import random
 import shutil
 import subprocess
 import tempfile
@@ -226,7 +227,21 @@ class RunawayClient(harness.EnsembleTest):
         tree = check_trees_are_equal(self)
         self.assertEqual([path for path in kept if tree[path][0] != self.value], [])
 
-    def test_3_writes_resume_if_only_a_third_of_the_tree_is_deleted(self):
+    def test_3_scattered_deletes_of_small_znodes_free_the_volumes(self):
+        names = random.Random(1)
+        self.writer.create("/small")
+        with self.assertRaises(ConnectionLoss):
+            while True:
+                batch = self.writer.transaction()
+                for _ in range(200):
+                    batch.create("/small/%x" % names.getrandbits(64), bytes(1800))
+                batch.create("/kept-", sequence=True)
+                batch.commit()
+        self.ensemble.tool("cli", "--server=" + self.ensemble.connect, "deleteall", "/small")
+        self.wait_for_space(self.volumes)
+        self.wait_for_write()
+
+    def test_4_writes_resume_if_only_a_third_of_the_tree_is_deleted(self):
         self.fill()
         self.delete(every=3)
         for _ in range(20):
