@@ -98,12 +98,22 @@ std::vector<remedy> remedies_for_foreign_repository(const ensemble_view& view, c
   if (!state.archive.base_name.empty()) return {separate, start_repository(node), take_over};
   const auto* leader = view.report_of(view.leader());
   const bool is_empty = leader != nullptr && leader->is_complete() && leader->znodes <= znodes_of_empty_tree;
-  const remedy restore{
-      std::string("If these nodes have lost their data and started empty, restore it from the repository.") +
-          (is_empty ? "" : " Writes since that start are lost."),
-      node.for_node_with_input("restore --replace"),
-      {action::restore, {id}},
-      !is_empty};
+  remedy restore{std::string("If these nodes have lost their data and started empty, restore it from the repository.") +
+                     (is_empty ? "" : " Writes since that start are lost."),
+                 node.for_node_with_input("restore --replace"),
+                 {action::restore, {id}},
+                 !is_empty};
+  for (const auto& member : view.members.members) {
+    if (view.members.votes(member.id) || !view.is_down(member.id)) continue;
+    const remedy standby{"If these nodes have lost their data, the observer, " + node_text(member.id) +
+                             ", may have later writes than the repository. Start it if it is down, and follow `troupe "
+                             "status` on its machine.",
+                         "",
+                         {action::inspect_node, {member.id}}};
+    restore.text += " Writes that only an observer has are lost.";
+    restore.loses_data = true;
+    return {standby, separate, restore, take_over};
+  }
   if (is_empty) return {restore, separate};
   // The other ensemble has renewed its lease, so it has not lost its data.
   if (state.archive.rival.seen_ms != 0) return {separate, restore, take_over};

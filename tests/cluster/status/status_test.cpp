@@ -162,6 +162,12 @@ TEST_CASE("beside the backups of another ensemble, a restore comes first unless 
   s.backups().archive.rival.seen_ms = 1;
   s.report(2).backups = s.report(3).backups = s.backups();
   CHECK(steps() == std::vector{action::decide, action::restore, action::take_over_repository});
+  // An absent observer may have more than the repository.
+  s.leader().znodes = 5;
+  s.view.members.members[1].observer = true;
+  s.stop(2);
+  CHECK(steps().front() == action::inspect_node);
+  CHECK(s.first().remedies.at(2).loses_data);
 }
 
 TEST_CASE("the remedy for a node that serves with another host in its file has a step that a program can take") {
