@@ -367,16 +367,16 @@ class RestoreOfAPath(OneNode):
             self.assertCountEqual(self.client.get_children("/"), ["a", "kept", "zookeeper"])
             self.assert_fails((*restore, moment, f"--repository={self.store}", "--wait=0"), "the repository ends at", "nothing was changed")
 
-    def test_it_asks_on_a_terminal(self):
+    def test_it_asks_only_where_the_question_is_seen(self):
         self.back_up()
-        self.client.set("/a", b"second")
         keyboard, terminal = os.openpty()
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
-        for answer, expected in (b"n\n", b"second"), (b"y\n", b"first"):
+        restore = [harness.EXECUTABLE, "restore", *self.server, f"--repository={self.store}", "--path=/a"]
+        for answer, output, expected in (b"n\n", terminal, b"second"), (b"y\n", terminal, b"first"), (b"n\n", subprocess.PIPE, b"first"):
+            self.client.set("/a", b"second")
             os.write(keyboard, answer)
-            subprocess.run([harness.EXECUTABLE, "restore", *self.server, f"--repository={self.store}", "--path=/a"], stdin=terminal,
-                           capture_output=True, timeout=120)
+            subprocess.run(restore, stdin=terminal, stdout=output, stderr=subprocess.PIPE, timeout=120)
             self.assertEqual(self.client.get("/a")[0], expected)
 
     def test_both_spellings_copy_into_another_ensemble(self):
@@ -389,6 +389,10 @@ class RestoreOfAPath(OneNode):
         self.assert_fails(("undelete", "/a", *places), "--copy")
         self.assertIn("1 created", self.output_of("undelete", "/a", "--copy", *places))
         self.assertIn("1 as they were", self.output_of("restore", "--path=/a", f"--to-time={last.mtime}", *places))
+        other.down()
+        other.up()  # Its next epoch is ahead of the backups, so only its data shows that.
+        self.assertIn("1 as they were", self.output_of("restore", "--path=/a", f"--to-time={last.mtime}", *places,
+                                                       f"--data={other.data(1)}", "--wait=0"))
 
 
 class SequenceCounters(OneNode):

@@ -121,6 +121,7 @@ void undelete_history::wait_for(zxid_t needed, const own_transaction& own, runni
       throw std::runtime_error("the repository no longer lists a base backup; check `troupe backup list`");
   }
   if (live_end_ != 0 || reaches(needed)) return;
+  if (request_.copies && !request_.data.empty()) require_same_ensemble(own);
   const auto what = "the repository ends at " + to_hex(archived()) + ", and the ensemble is at " + to_hex(needed);
   const auto advice = request_.data.empty() ? "on the machine of a node, --data=DATA-DIR reads the rest from its log"
                                             : "the transaction log in " + request_.data.string() +
@@ -209,8 +210,14 @@ void undelete_history::require_not_ahead_of(zxid_t committed) const {
 }
 
 void undelete_history::require_same_ensemble(const own_transaction& own) const {
-  if (!request_.data.empty()) require_backups_of(env_.open_node(request_.data), own.last, store_, all_);
   const auto of_node = request_.data.empty() ? log_owner::unknown : owner_of(env_.open_node(request_.data), own);
+  try {
+    if (!request_.data.empty()) require_backups_of(env_.open_node(request_.data), own.last, store_, all_);
+  } catch (const foreign_backups& e) {
+    if (of_node == log_owner::this_ensemble) throw;
+    // The data directory may be the stranger, so a copy must not conclude that the backups are.
+    throw std::runtime_error(e.what());
+  }
   const auto of_archive = owner_of(store_, all_, own);
   if (of_node == log_owner::another_ensemble || of_archive == log_owner::another_ensemble)
     throw foreign_backups((of_node == log_owner::another_ensemble ? request_.data.string() : "the repository") +

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <limits>
 
+#include "persistence/backup/operations/undelete_errors.hpp"
 #include "persistence/backup/ownership/comparison.hpp"
 #include "persistence/backup/repository/restoring.hpp"
 #include "schema/flat_message.hpp"
@@ -74,14 +75,14 @@ log_owner owner_of(const node_files& node, const own_transaction& own) {
 void require_backups_of(const node_files& node, zxid_t committed, const store& repository, const contents& all) {
   const auto& newest = all.bases.back();
   const auto refuse = [&](const std::string& why) {
-    throw persistence::storage_error("the backup " + newest.name + " is of another ensemble or timeline than " +
-                                     node.data.string() + ": " + why +
-                                     ". Name the repository and a data-dir of the same ensemble");
+    throw foreign_backups("the backup " + newest.name + " is of another ensemble or timeline than " +
+                          node.data.string() + ": " + why +
+                          ". Name the repository and a data-dir of the same ensemble");
   };
   if (node_log(node).is_replaced()) return;
   const auto own = node_log(node).lineage_at(committed);
   if (conflicts(relate(lineage_of(newest), own)) && !own.history.descends_from(newest.history.id))
-    refuse("their histories are " + history_id_text(newest.history) + " and " + history_id_text(own.history));
+    refuse("their ensemble ids are " + history_id_text(newest.history) + " and " + history_id_text(own.history));
   const auto history = read_history(node, node_log(node).last_committed(committed));
   if (relate(lineage_of(newest), own) != relation::same) {
     if (descends_from_other_fork(history, repository, all)) refuse("the node was recovered from another fork");

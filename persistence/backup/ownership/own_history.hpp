@@ -30,7 +30,7 @@ enum class log_owner : std::uint8_t { unknown, this_ensemble, another_ensemble }
 log_owner owner_of(const store&, const contents&, const own_transaction&);
 log_owner owner_of(const node_files&, const own_transaction&);
 
-/// Throws persistence::storage_error if the newest backup is neither of the node's history nor of an ancestor.
+/// Throws foreign_backups if the newest backup is neither of the node's history nor of an ancestor.
 void require_backups_of(const node_files&, zxid_t committed, const store&, const contents&);
 /// Throws persistence::storage_error if the base backup is of an earlier owner of the repository.
 void require_related_to_newest(const contents&, const manifest&);

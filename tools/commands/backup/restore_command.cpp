@@ -1,5 +1,7 @@
 /// `troupe restore`: a backup becomes the data of an ensemble or of named directories.
 
+#include <unistd.h>
+
 #include <iostream>
 #include <memory>
 
@@ -156,7 +158,8 @@ undelete_options as_undelete(const restore_options& o) {
   out.remove = o.remove;
   out.overwrite = true;
   out.dry_run = o.dry_run;
-  out.yes = o.yes;
+  // A script that captures the output may have inherited a terminal, on which nobody would see the question.
+  out.yes = o.yes || ::isatty(STDOUT_FILENO) != 1;
   return out;
 }
 

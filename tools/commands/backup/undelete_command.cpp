@@ -38,7 +38,7 @@ struct undelete_arguments {
 
 class connected_ensemble final : public backup::running_ensemble {
  public:
-  explicit connected_ensemble(const client_options& server) : client_(server) {}
+  explicit connected_ensemble(const client_options& server) : client_(open_session(server)) {}
 
   zxid_t committed_zxid() override {
     const auto error = call(client_, zkclient::requests::sync("/")).error;
@@ -86,9 +86,10 @@ subtrees::earlier_subtree find_earlier_subtree(const backup_place& place, const 
   backup::undelete_history history(env, request);
   while_showing("waiting for the log archive", [&] {
     connected_ensemble ensemble(server);
-    const wait_notice waiting(
-        "the log archive to reach the ensemble. On the machine of a node, --data=DATA-DIR reads the latest "
-        "transactions at once; --wait=0 skips the wait");
+    const wait_notice waiting(std::string("the log archive to reach the ensemble; --wait=SECONDS limits that") +
+                              (request.data.empty()
+                                   ? ". On the machine of a node, --data=DATA-DIR reads the latest transactions at once"
+                                   : ""));
     history.catch_up(ensemble);
   });
   const auto plan = with_progress("reading the backup", [&](const auto& told) { return history.plan(told); });
@@ -163,14 +164,17 @@ int undelete(const backup_place& place, const ensemble_options& ensemble, undele
   for (const auto& path : earlier.conflicts(plan, choices))
     std::cout << "! " << path << " was created again, with other data or another ACL\n";
   earlier.require_no_conflict(plan, choices);
-  const bool asks = !o.dry_run && !o.yes && ::isatty(STDIN_FILENO) == 1;
+  const bool changes = !plan.writes.empty() || !plan.removals.empty() || !plan.counters.empty();
+  const bool asks = changes && !o.dry_run && !o.yes && ::isatty(STDIN_FILENO) == 1;
   if (asks) print_totals(plan, true);
   if (asks && !operator_agrees()) throw std::runtime_error("nothing was changed");
   if (!o.dry_run) execute_on(server, plan);
   print_totals(plan, o.dry_run);
   return std::cout.flush() ? 0 : 1;
 } catch (const backup::archive_gap& e) {
-  throw backup::archive_gap(std::string(e.what()) + "\nnothing was changed; --allow-gap uses what is there");
+  throw backup::archive_gap(std::string(e.what()) +
+                            "\nnothing was changed; --allow-gap uses what is there. That suits the backups of another "
+                            "ensemble, but in their own ensemble it also undoes the writes that they lack");
 }
 
 void add_catch_up_options(CLI::App& command, undelete_options& to) {

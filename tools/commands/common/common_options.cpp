@@ -2,8 +2,14 @@
 
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
+#include "tools/commands/common/wait_notice.hpp"
 
 namespace troupe::tools {
+
+client open_session(const client_options& server) {
+  const wait_notice waiting("a session with " + server.servers + "; --server=HOST:PORT names another node");
+  return client(server);
+}
 
 void require_separate_directories(const std::vector<std::filesystem::path>& into) {
   std::vector<std::string> seen;

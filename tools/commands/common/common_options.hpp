@@ -16,6 +16,9 @@ using zkclient::client;
 using zkclient::client_options;
 using zkclient::text_of;
 
+/// Connects, and prints a wait_notice if no server answers soon.
+client open_session(const client_options&);
+
 /// Throws usage_error unless each directory of --into is apart from the others, so that a command does not fail after the first.
 void require_separate_directories(const std::vector<std::filesystem::path>& into);
 /// --path=PATH, which is that of a znode.

@@ -127,7 +127,7 @@ void print_znode(znode_line line, std::size_t exported_children) {
 int export_lines(const export_options& o) {
   std::size_t ephemerals = 0;
   if (o.data.empty()) {
-    client from(o.ensemble.connection());
+    auto from = open_session(o.ensemble.connection());
     zkclient::typed_client typed(from);
     zkclient::session_permissions permissions(from);
     const auto found =

@@ -5,14 +5,14 @@
 namespace troupe::tools {
 
 subtrees::write_plan plan_on(const client_options& server, subtrees::write_request request) {
-  client connection(server);
+  auto connection = open_session(server);
   zkclient::typed_client typed(connection);
   zkclient::session_permissions permissions(connection);
   return subtrees::plan_write(typed, permissions, std::move(request));
 }
 
 void execute_on(const client_options& server, const subtrees::write_plan& plan) {
-  client connection(server);
+  auto connection = open_session(server);
   zkclient::typed_client typed(connection);
   subtrees::execute(plan, typed);
 }

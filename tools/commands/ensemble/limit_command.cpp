@@ -63,7 +63,7 @@ zk::err write_limits(client& ensemble, const stored_limits& next) {
 
 /// Starts again if another operator has changed the limits meanwhile.
 void change_limits(const ensemble_options& where, const std::function<void(commit::tenant_limits&)>& change) {
-  client ensemble(where.connection());
+  auto ensemble = open_session(where.connection());
   for (;;) {
     auto stored = read_limits(ensemble);
     change(stored.limits);
@@ -129,7 +129,7 @@ int remove_limit(const limit_options& options) {
 }
 
 int list_limits(const limit_options& options) {
-  client ensemble(options.where.connection());
+  auto ensemble = open_session(options.where.connection());
   const auto stored = read_limits(ensemble);
   for (const auto& limit : stored.limits) std::cout << limit_line(limit);
   if (stored.limits.empty()) std::cout << "No limits were set at run time.\n";

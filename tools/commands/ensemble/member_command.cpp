@@ -115,7 +115,7 @@ using member_list = std::vector<zab::member>;
 
 /// Sends the whole list as `edit` leaves it: nothing else changes an ensemble that has groups. `awaited`: asks until the node is in step.
 int change_members(const member_options& o, bool awaited, const std::function<void(member_list&)>& edit) {
-  client to(o.where.connection());
+  auto to = open_session(o.where.connection());
   const auto now = members_of(to);
   auto next = now.members;
   edit(next);
@@ -283,7 +283,7 @@ bool ask_node_to_apply_file(const node_config& config) {
 std::optional<std::string> try_sync(const member_options& o, const client_options& server, const node_config& config,
                                     same_ensemble_check& check, bool& is_left_to_nodes) try {
   check.run();
-  client to(server);
+  auto to = open_session(server);
   const auto now = members_of(to);
   check.run();  // The server that has answered may have started after the first run.
   if (is_left_to_nodes) {
@@ -367,7 +367,7 @@ int check_joining_node(const member_options& o) {
 }
 
 int list_members(const member_options& o) {
-  client of(or_local_node(o.where).connection());
+  auto of = open_session(or_local_node(o.where).connection());
   print_members(members_of(of));
   return std::cout.flush() ? 0 : 1;
 }
@@ -397,7 +397,7 @@ void wait_for_followers(const member_options& o, node_id leader) {
 }
 
 int lead(const member_options& o) {
-  client to(o.where.connection());
+  auto to = open_session(o.where.connection());
   auto now = members_of(to);
   const auto& one = *known_member(now.members, o.id);
   if (!now.votes(one.id))
