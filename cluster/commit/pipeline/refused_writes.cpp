@@ -40,7 +40,9 @@ void refused_writes::before_completion(std::uint64_t id, effects& fx) {
 
 void refused_writes::on_tick(effects& fx) {
   std::size_t waiting_count = 0;
-  for (auto left = listed_.size(); left > 0 && !budget_.is_spent(); --left) {
+  // Other work may spend the budget of every tick, so the first connection always gets its turn.
+  const auto listed_count = listed_.size();
+  for (std::size_t done = 0; done < listed_count && (done == 0 || !budget_.is_spent()); ++done) {
     auto* client = connections_.find(listed_.front());
     listed_.pop_front();
     if (!client) continue;
