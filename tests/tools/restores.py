@@ -394,6 +394,15 @@ class RestoreOfAPath(OneNode):
         self.assertIn("1 as they were", self.output_of("restore", "--path=/a", f"--to-time={last.mtime}", *places,
                                                        f"--data={other.data(1)}", "--wait=0"))
 
+    def test_a_copy_does_not_wait_for_an_ensemble_with_another_id(self):
+        last = self.client.set("/a", b"copied")
+        self.back_up()
+        other = harness.Ensemble(3)
+        self.addCleanup(other.close)
+        other.tool("cli", f"--server={other.connect}", "; ".join(["set / ahead"] * 30))
+        self.assertIn("1 created", self.output_of("restore", "--path=/a", f"--to-time={last.mtime}", "--wait=0",
+                                                  f"--repository={self.store}", f"--server={other.connect}"))
+
 
 class SequenceCounters(OneNode):
     def test_they_do_not_go_back_by_a_restore_of_a_path(self):

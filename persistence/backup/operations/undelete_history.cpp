@@ -93,6 +93,10 @@ bool undelete_history::may_end_before_moment() const try {
     return (request_.base_name.empty() || base.name == request_.base_name) && all_.end_of(base) >= archived();
   };
   if (std::ranges::none_of(all_.bases, leads_to_end)) return false;
+  const auto may_be_of_target = [&](const manifest& base) {
+    return request_.target_id == 0 || base.history.id == 0 || base.history.id == request_.target_id;
+  };
+  if (std::ranges::none_of(all_.bases, may_be_of_target)) return false;
   if (!request_.timeline.empty() && request_.timeline != timelines_of(all_).back().name) return false;
   if (when.zxid) return *when.zxid > archived();
   return when.time_ms && end_time_ms(store_, all_, coverage_of(all_).ranges.back()) <= *when.time_ms;

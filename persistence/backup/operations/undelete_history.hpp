@@ -29,8 +29,9 @@ struct undelete_request {
   std::int64_t wait_ms = 0;               ///< for the log archive
   /// The backups may be of another ensemble or timeline, and no moment means their end.
   bool copies = false;
-  std::string base_name{};  ///< of a copy, as in restore_request
-  std::string timeline{};   ///< likewise
+  std::string base_name{};      ///< of a copy, as in restore_request
+  std::string timeline{};       ///< likewise
+  std::uint64_t target_id = 0;  ///< of a copy: the ensemble id of the running ensemble; 0: unknown
 };
 
 struct undelete_plan {

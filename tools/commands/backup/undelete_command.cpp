@@ -20,6 +20,7 @@
 #include "tools/commands/backup/short_help.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/time_argument.hpp"
 #include "tools/commands/common/wait_notice.hpp"
@@ -125,6 +126,15 @@ bool has_readable_log(const std::filesystem::path& data_dir) {
   return false;
 }
 
+/// 0 if the id is unknown, or if it may be missing from the ensemble's own repository, as just after a restore.
+std::uint64_t ensemble_id_of(const ensemble_options& ensemble) try {
+  const auto view = survey_ensemble(ensemble).now.view;
+  const auto* backups = view.backups();
+  return backups == nullptr || backups->healthy ? view.members.identity.id : 0;
+} catch (const std::runtime_error&) {
+  return 0;  // The connection that follows reports a server that cannot be reached.
+}
+
 int undelete_command(undelete_arguments& given) {
   auto& request = given.options.request;
   if (!tree::valid_path(request.path))
@@ -156,6 +166,7 @@ int undelete(const backup_place& place, const ensemble_options& ensemble, undele
   request.wait_ms = std::int64_t{o.wait_s} * 1000;
   if (request.data.empty() && place.node && has_readable_log(place.node->data_dir)) request.data = place.node->data_dir;
   if (!request.data.empty()) take_free_process_id(request.data);
+  if (request.copies && request.when.time_ms && request.data.empty()) request.target_id = ensemble_id_of(ensemble);
   auto earlier = find_earlier_subtree(place, server, request);
   const bool names_moment = request.copies || request.when.zxid || request.when.time_ms;
   const subtrees::undelete_choices choices{names_moment, o.remove, o.overwrite};
