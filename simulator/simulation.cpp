@@ -231,12 +231,29 @@ class run_of_one_seed {
     until([&](std::string* why) { return nodes_.without_sessions(why); }, nodes_.converges_within_ms(), "sessions_end");
   }
 
+  /// A node with data that was removed before it learned the ensemble id cannot tell its ensemble from a stranger, and must refuse it.
+  /// The operator stops that node, like any removed node. Returns whether there was one.
+  bool stop_nodes_removed_before_joining() {
+    bool has_stopped = false;
+    for (const auto id : nodes_.ids()) {
+      auto& one = nodes_.at(id);
+      if (!one.up || !one.in_service || nodes_.membership().find(id) != nullptr) continue;
+      if (one.zab->members().identity.id != 0 || one.zab->last_logged() == 0) continue;
+      world_.count("node removed before it joined");
+      one.in_service = false;
+      nodes_.stop(id);
+      has_stopped = true;
+    }
+    return has_stopped;
+  }
+
   template <class F>
   void until(F done, std::int64_t limit_ms, const char* check = "converges") {
     std::string why;
     auto end = world_.now_ms() + limit_ms;
     for (std::uint64_t n = 0;; ++n) {
       if (n % 64 == 0 && done(&why)) return;
+      if (world_.now_ms() > end && stop_nodes_removed_before_joining()) end += limit_ms;
       if (world_.now_ms() > end) {
         world_.breach(check, "after " + std::to_string(limit_ms) + " ms without faults " + why);
         return;
