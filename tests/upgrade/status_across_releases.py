@@ -38,10 +38,10 @@ class MixedReleases(findings.FindingTest):
         e.tool("down", self.place, "--node=%d" % first)
         self.assertEqual(self.safe_to_stop(e.leader()), 1)
         e.up()
-        today = e.wait_for_metric(first, "known_level", above=0)
+        today = harness.run("--version")[1].split()[1]
         for upgraded in (1, 2):
             self.check_roles(self.place)
-            self.wait_for(lambda n=upgraded: sum(bool(node.get("release")) and node["known_level"] == today for node in self.status()["nodes"]) == n, "the new nodes report")
+            self.wait_for(lambda n=upgraded: sum(node.get("release") == today for node in self.status()["nodes"]) == n, "the new nodes report")
             wait_for_equal(self.finding_ids, ["mixed-releases"])
             self.run_remedy(self.wait_for_finding("mixed-releases"))
         self.wait_until_healthy()
