@@ -16,6 +16,7 @@ PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), "CuratorRecip
                      "needs Debian's packages default-jdk-headless and libcurator-recipes-java")
 class Curator(harness.EnsembleTest):
     processes = True
+    settings = {"container-check-interval": "1s"}  # A PersistentTtlNode is a container, which would stay for a minute.
 
     def test_its_recipes_work_also_while_a_node_is_killed(self):
         home = self.place(self.client())
