@@ -191,7 +191,7 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
 discovery_quorum leader::discovery_facts(std::int64_t now_ms) const {
   discovery_quorum facts;
   facts.members = self_.ensemble();
-  const bool knows_of_other_data = self_.knows_of_other_data && self_.current_epoch == 0;
+  const bool knows_of_other_data = self_.saw_other_data_in == self_.current_epoch;
   facts.leader = with_binding(
       {self_.id(), self_.data(), true, self_.is_new(), self_.members.lacks_announced() || knows_of_other_data});
   for (const auto& [id, learner] : learners_)

@@ -44,7 +44,7 @@ bool introductions::take_notice_of_data(node_id from, const message& said, effec
   const auto* notice = std::get_if<pong>(&said.body);
   if (!notice || said.epoch != 0 || notice->digest_zxid == 0) return false;
   if (self_.current_epoch != 0 || self_.log.last() != 0) return true;
-  if (!std::exchange(self_.knows_of_other_data, true))
+  if (!std::exchange(self_.saw_other_data_in, self_.current_epoch).has_value())
     fx.log.push_back("node " + std::to_string(from) + " has data, so this node does not bootstrap an ensemble");
   return true;
 }

@@ -69,8 +69,9 @@ struct peer_state {
   /// The log has records up to the origin, so the node wrote them alone: restored and imported data is a checkpoint only.
   /// A node that has set corrupt files aside keeps its origin, but has no such records.
   const bool origin_is_standalone;
-  /// Since the start, a peer has shown data without announcing its members. A blank node must then not bootstrap.
-  bool knows_of_other_data = false;
+  /// The current epoch when a peer showed this empty node data without announcing its members. The node must not lead before it has
+  /// entered a later epoch. It is above 0 if wiped voters had elected a leader, but had written nothing.
+  std::optional<epoch_t> saw_other_data_in;
   node_id accepted_from = 0;  ///< who proposed accepted_epoch; 0: that was before this process started
   epoch_t epoch_floor = 0;    ///< largest accepted epoch that a voter told us of
   /// Our files are a copy, so that we may have forgotten acks and promises. It ends with the first epoch that we enter.

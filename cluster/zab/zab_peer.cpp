@@ -207,7 +207,8 @@ void zab_peer::on_receiving(node_id from, std::int64_t now_ms, effects& fx) {
 }
 
 void zab_peer::on_joined_history(effects& fx) {
-  impl_->self.knows_of_other_data = true;  // The connection may end before that ensemble has introduced itself.
+  // The connection may end before that ensemble has introduced itself.
+  impl_->self.saw_other_data_in = impl_->self.current_epoch;
   if (impl_->self.members.forget_announcement()) fx.members = members();
 }
 

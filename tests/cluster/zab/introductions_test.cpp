@@ -224,6 +224,16 @@ TEST_CASE("a blank node that has joined a restored ensemble does not bootstrap, 
   }
 }
 
+TEST_CASE("a wiped node that has led without a write does not lead again after joining a recovered ensemble") {
+  for (const bool has_joined : {false, true}) {
+    node wiped(1, 1, {.accepted_epoch = 1, .current_epoch = 1});
+    if (has_joined) wiped.peer.on_joined_history(wiped.fx);
+    wiped.peer.lead(0, wiped.fx);
+    finish_writes(wiped);
+    CHECK(wiped.peer.current_epoch() == (has_joined ? 1 : 2));
+  }
+}
+
 TEST_CASE("a node with standalone data stops before another history is appended to it or replaces it") {
   constexpr zxid_t last = make_zxid(1, 7);
   for (const bool standalone : {true, false}) {
