@@ -1,5 +1,6 @@
 /// Mode fill: many znodes, 1,000 to a directory; a directory and what is in it is one session's work.
 
+#include "filled_paths.hpp"
 #include "maker.hpp"
 #include "modes.hpp"
 #include "report.hpp"
@@ -8,8 +9,6 @@
 namespace zkload {
 namespace {
 
-constexpr std::uint64_t per_directory = 1000;
-
 class filler : public session_loop {
  public:
   using session_loop::session_loop;
@@ -17,13 +16,6 @@ class filler : public session_loop {
   std::uint64_t done = 0;
 
  private:
-  std::string directory(std::uint64_t number) const {
-    return opt.base + format("/a%llu/b%03llu", ull(number / 1000), ull(number % 1000));
-  }
-  std::string leaf(std::uint64_t key) const {
-    return directory(key / per_directory) + format("/n%03llu", ull(key % per_directory));
-  }
-
   void on_up(session& s) override {
     if (opt.verify) {
       sync(s, ready_kind);
@@ -42,10 +34,10 @@ class filler : public session_loop {
         check_leaf(request, error, body);
         break;
       case directory_kind:
-        check_path(request, error, body, directory(request.key));
+        check_path(request, error, body, filled_directory(opt, request.key));
         break;
       default:
-        check_path(request, error, body, leaf(request.key));
+        check_path(request, error, body, filled_leaf(opt, request.key));
     }
     if (request.kind == create_kind || request.kind == get_kind) {
       times.add(now - request.began);
@@ -71,18 +63,18 @@ class filler : public session_loop {
     while (s.requests.size() < opt.depth) {
       if (s.next == s.done && !next_directory(s)) return;
       if (opt.verify) {
-        get(s, leaf(s.next), s.next);
+        get(s, filled_leaf(opt, s.next), s.next);
       } else {
-        create(s, leaf(s.next), s.next, 0, opt.size);
+        create(s, filled_leaf(opt, s.next), s.next, 0, opt.size);
       }
       ++s.next;
     }
   }
   bool next_directory(session& s) {
-    if (next_ * per_directory >= opt.n) return false;
-    s.next = next_ * per_directory;
-    s.done = std::min(opt.n, s.next + per_directory);
-    if (!opt.verify) create(s, directory(next_), next_, 0, 0, false, directory_kind);
+    if (next_ * filled_per_directory >= opt.n) return false;
+    s.next = next_ * filled_per_directory;
+    s.done = std::min(opt.n, s.next + filled_per_directory);
+    if (!opt.verify) create(s, filled_directory(opt, next_), next_, 0, 0, false, directory_kind);
     ++next_;
     return true;
   }

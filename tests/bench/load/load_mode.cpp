@@ -4,6 +4,7 @@
 #include <fstream>
 #include <span>
 
+#include "filled_paths.hpp"
 #include "maker.hpp"
 #include "modes.hpp"
 #include "report.hpp"
@@ -25,7 +26,7 @@ layout make_layout(const options& o) {
   bool creates = o.mix[create_kind] > 0 || o.mix[delete_kind] > 0;
   maker m(o);
   m.make(o.base);
-  for (std::uint64_t k = 0; k < o.keys; ++k) {
+  for (std::uint64_t k = 0; !o.filled && k < o.keys; ++k) {
     if (k % keys_per_directory == 0) {
       paths.directories.push_back(o.base + format("/d%06llu", ull(k / keys_per_directory)));
       m.make(paths.directories.back());
@@ -95,7 +96,7 @@ class load_generator : public session_loop {
       flush(s);
     }
     bool warm = false;
-    while (now < end_) {
+    while (now < end_ && answered_ < opt.requests) {
       if (!warm && now >= warm_) {
         warm = true;
         measured.restart();
@@ -105,7 +106,7 @@ class load_generator : public session_loop {
       poll(interval_ ? until_due : 20 * ns_per_ms);
     }
     measured.stop();
-    measured.seconds = opt.seconds;
+    if (now >= end_) measured.seconds = opt.seconds;
     finish();
   }
 
@@ -120,6 +121,7 @@ class load_generator : public session_loop {
       s.ready = true;
       return fill(s);
     }
+    ++answered_;
     if (now >= warm_ && now < end_) {
       by_kind[request.kind].add(now - request.began);
       all.add(now - request.began);
@@ -129,8 +131,12 @@ class load_generator : public session_loop {
     fill(s);
   }
 
+  bool can_issue(const session& s) const {
+    return s.state == session::up && s.requests.size() < opt.depth && tags_ < opt.requests;
+  }
+
   void fill(session& s) {
-    while (!interval_ && now < end_ && s.state == session::up && s.ready && s.requests.size() < opt.depth) issue(s, 0);
+    while (!interval_ && now < end_ && s.ready && can_issue(s)) issue(s, 0);
   }
 
   /// An open loop: the time of a request counts from when it was due.
@@ -138,7 +144,7 @@ class load_generator : public session_loop {
     std::size_t busy = 0;
     while (due_ <= now && busy < sessions.size()) {
       session& s = sessions[turn_++ % sessions.size()];
-      if (s.state != session::up || s.requests.size() >= opt.depth) {
+      if (!can_issue(s)) {
         ++busy;
         continue;
       }
@@ -147,6 +153,13 @@ class load_generator : public session_loop {
       flush(s);
       due_ += interval_;
     }
+  }
+
+  /// The result is valid until the next call.
+  const std::string& path_of(std::uint64_t key) {
+    if (!opt.filled) return paths_.keys[key];
+    filled_path_ = filled_leaf(opt, key);
+    return filled_path_;
   }
 
   std::string made(const session& s, std::uint64_t number) const {
@@ -167,11 +180,11 @@ class load_generator : public session_loop {
     std::uint64_t tag = std::uint64_t(s.id + 1) << 40 | ++tags_;
     switch (pick_kind(s)) {
       case get_kind:
-        return get(s, paths_.keys[k], k, false, began);
+        return get(s, path_of(k), k, false, began);
       case set_kind:
-        return set(s, paths_.keys[k], k, tag, opt.size, began);
+        return set(s, path_of(k), k, tag, opt.size, began);
       case exists_kind:
-        return exists(s, paths_.keys[k], k, began);
+        return exists(s, path_of(k), k, began);
       case children_kind:
         return children(s, paths_.directories[k / keys_per_directory], k / keys_per_directory, began);
       case sync_kind:
@@ -237,6 +250,8 @@ class load_generator : public session_loop {
   std::uint64_t random_, tags_ = 0, ready_ = 0;
   std::uint64_t warm_ = 0, end_ = 0, interval_ = 0, due_ = 0;
   std::size_t turn_ = 0;
+  std::uint64_t answered_ = 0;
+  std::string filled_path_;
 };
 
 }  // namespace

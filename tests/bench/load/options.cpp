@@ -32,6 +32,7 @@ options (defaults):
   --rate OPS (0: closed loop)  --timeout MS (30000)  --dial N handshakes at once (32)
   --rounds N (10)  --gap-ms MS (100)  --base PATH (/zkload)  --pids P,P: servers to charge CPU and RSS to
   --seed N (1)  --no-check-data: don't look into the values
+  --filled: the --keys of a load are the znodes that --fill has made  --requests N: a load ends early after N requests
   --latencies FILE: of a load, for each request two u64: when it began (CLOCK_MONOTONIC), and how long it took, in ns
 The JSON line goes to stdout, a human line to stderr. Exit status 1: violations, 2: could not run.
 )";
@@ -94,6 +95,7 @@ class parser {
     if (at_ + 1 != words_.size()) usage();
     for (const std::string& server : split(words_[at_])) result_.servers.push_back(parse_server(server));
     if (result_.servers.empty()) usage();
+    if (result_.filled && result_.mix[children_kind] > 0) die("--filled does not support children in --mix");
     return result_;
   }
 
@@ -147,6 +149,10 @@ class parser {
       result_.keys = std::max<std::uint64_t>(1, number());
     } else if (name_ == "rate") {
       result_.rate = number();
+    } else if (name_ == "requests") {
+      result_.requests = number();
+    } else if (name_ == "filled") {
+      result_.filled = true;
     } else if (name_ == "seed") {
       result_.seed = number();
     } else if (name_ == "seconds") {

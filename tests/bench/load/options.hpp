@@ -44,11 +44,13 @@ struct options {
   std::size_t size = 100;
   std::uint64_t keys = 10000;
   std::uint64_t rate = 0;
+  std::uint64_t requests = UINT64_MAX;
   std::uint64_t seed = 1;
   double seconds = 10;
   double warmup = 3;
   double scale = 1;
   std::array<unsigned, kinds> mix = {0, 0, 100};
+  bool filled = false;
   bool verify = false;
   bool clean_up = false;
   bool take = false;
