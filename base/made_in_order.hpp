@@ -2,6 +2,7 @@
 /// Many pieces of work that several threads do, the caller's among them, and whose results the caller uses in their order.
 
 #include <condition_variable>
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <list>
@@ -26,7 +27,9 @@ class made_in_order {
   using maker = std::function<made(std::size_t thread, const Piece&)>;
 
   /// `make` runs in the caller's thread, which is number 0, and in up to `helpers` more: fewer where there can be none.
-  made_in_order(const std::vector<Piece>& pieces, std::size_t helpers, maker make) : make_(std::move(make)) {
+  /// Only the first `max_ahead` unused pieces are begun, which limits the memory of the results.
+  made_in_order(const std::vector<Piece>& pieces, std::size_t helpers, maker make, std::size_t max_ahead = SIZE_MAX)
+      : make_(std::move(make)), max_ahead_(max_ahead) {
     for (const auto& p : pieces) work_.push_back({p, state::waiting, {}, {}});
     try {
       for (std::size_t i = 1; i <= helpers; ++i) threads_.emplace_back([this, i] { help(i); });
@@ -54,6 +57,7 @@ class made_in_order {
         auto result = std::move(*first.result);
         work_.pop_front();
         hold.unlock();
+        changed_.notify_one();
         use(std::move(result));
         hold.lock();
       } else if (!make_next(0, hold)) {
@@ -74,8 +78,9 @@ class made_in_order {
   /// False: nobody has to begin anything now.
   bool make_next(std::size_t thread, std::unique_lock<std::mutex>& hold) {
     auto at = work_.begin();
-    while (at != work_.end() && at->now != state::waiting) ++at;
-    if (at == work_.end()) return false;
+    std::size_t ahead = 0;
+    for (; at != work_.end() && at->now != state::waiting; ++at) ++ahead;
+    if (at == work_.end() || ahead >= max_ahead_) return false;
     at->now = state::being_made;
     hold.unlock();
     std::optional<made> out;
@@ -104,6 +109,7 @@ class made_in_order {
   }
 
   maker make_;
+  std::size_t max_ahead_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::list<item> work_;  ///< a list: what is being made stays where it is

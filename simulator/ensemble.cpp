@@ -451,7 +451,7 @@ void ensemble::start(node_id id) {
   if (auto s = opened.log->state(); awaits_data && s.last == 0 && s.accepted_epoch == 0) {
     on_emptied(n);
   }
-  observer_of(n).on_boot(n, *opened.log, opened.database->zxid());
+  observer_of(n).on_boot(n, *opened.log, opened.state->zxid());
   ++n.boot;
   n.tree_released = false;
   n.up = true, n.paused = n.stalled = false;

@@ -42,7 +42,7 @@ broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* ho
       peer_(zab_settings_now(), log, applied),
       durable_commit_(peer_.commit_point()),
       commit_point_(log.committed),
-      meter_(stats, env, log.last) {}
+      meter_(stats, env, log.last, settings_.replayed_transactions) {}
 
 caf::behavior broadcast_actor::make_behavior() {
   // The log may say more of the members than the configuration.

@@ -27,7 +27,8 @@ struct broadcast_settings {
   std::optional<std::int64_t> callers_expected_ms;  ///< after ZAB begins; nothing without a peer port
   std::string data_dir;                             ///< for the server log
   bool read_only_mode;
-  bool starts_as_mirror;  ///< ZAB rests until the mirror actor sends msg::take_over
+  bool starts_as_mirror;                    ///< ZAB rests until the mirror actor sends msg::take_over
+  std::uint64_t replayed_transactions = 0;  ///< before the actors started
 };
 
 struct broadcast_recipients {

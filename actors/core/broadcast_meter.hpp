@@ -16,9 +16,9 @@ namespace troupe::actors {
 
 class broadcast_meter {
  public:
-  /// `last_logged`: the end of the transaction log at the start.
-  broadcast_meter(broadcast_stats& stats, const environment& clocks, zxid_t last_logged)
-      : stats_(stats), clocks_(clocks), logged_at_start_(last_logged) {}
+  /// `last_logged`: the end of the transaction log at the start. `replayed`: the transactions that were applied by then.
+  broadcast_meter(broadcast_stats& stats, const environment& clocks, zxid_t last_logged, std::uint64_t replayed)
+      : stats_(stats), clocks_(clocks), logged_at_start_(last_logged), replayed_(replayed) {}
 
   void on_message(node_id from, const zab::message&);
   void on_durable(std::uint64_t token);
@@ -53,7 +53,7 @@ class broadcast_meter {
   std::bitset<256> gets_checkpoint_;
   std::int64_t sync_began_us_ = 0;
   zxid_t logged_at_start_;
-  std::optional<std::uint64_t> replayed_ = 0;  ///< nothing once the node has served
+  std::optional<std::uint64_t> replayed_;  ///< nothing once the node has served
 };
 
 }  // namespace troupe::actors

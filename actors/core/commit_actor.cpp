@@ -40,7 +40,9 @@ commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, co
       stats_(stats),
       processor_(settings_.processor, std::move(db), env.wall_ms(), settings_.types),
       releases_(settings_.releases),
-      checkpoints_(settings_.checkpoints) {}
+      checkpoints_(settings_.checkpoints) {
+  checkpoints_.replayed(settings_.replayed);
+}
 
 caf::behavior commit_actor::make_behavior() {
   processor_.on_client_address(settings_.processor.self, settings_.clients);

@@ -38,6 +38,7 @@ struct commit_settings {
   std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded
   persistence::part_limit checkpoint_parts{};
   std::uint64_t min_free_bytes = 0;
+  persistence::replayed_log replayed{};
 };
 
 struct commit_recipients {

@@ -31,6 +31,7 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
                         const core_options& how, const environment& env, node_stats& stats) {
   const auto log = persistence::state_of(storage);
   const auto applied = storage.database->zxid();
+  const auto checkpoint = storage.state->zxid();
   const auto page_bytes = storage.state->page_bytes();
   const event_log events(stats.events);
   node_inboxes all;
@@ -38,9 +39,9 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   if (!config.sets_log_retain_bytes) of_writer.retention.share_bytes = env.log_volume_bytes() / 8;
   if (how.log_thread != nullptr)
     all.log_writer = log_writer_inbox(
-        how.log_thread->spawn<log_writer>(of_writer, env, stats, events, std::move(storage.log), applied));
+        how.log_thread->spawn<log_writer>(of_writer, env, stats, events, std::move(storage.log), checkpoint));
   else
-    all.log_writer = spawn<log_writer>(system, of_writer, env, stats, events, std::move(storage.log), applied);
+    all.log_writer = spawn<log_writer>(system, of_writer, env, stats, events, std::move(storage.log), checkpoint);
   all.log_reader = spawn_blocking<log_reader>(system, how);
   all.log_flusher = spawn_blocking<log_flusher>(system, how, env, stats);
   const checkpointer_settings of_checkpointer{
@@ -49,12 +50,13 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   const notifier_settings of_notifier{
       .step_work = config.step_work, .chunk_bytes = config.chunk_bytes, .subscriptions = how.subscriptions};
   all.notifier = spawn<watch_notifier_actor>(system, how.host, of_notifier, env, stats, events);
-  all.commit = spawn<commit_actor>(system, how.host, commit_settings_of(config, log, how.types, page_bytes), env, stats,
-                                   std::move(storage.database));
+  auto of_commit = commit_settings_of(config, log, how.types, page_bytes);
+  of_commit.replayed = storage.replayed;
+  all.commit = spawn<commit_actor>(system, how.host, std::move(of_commit), env, stats, std::move(storage.database));
   all.tracker = spawn<session_tracker_actor>(system, how.host, config.tick_ms, env, stats, events);
-  all.broadcast =
-      spawn<broadcast_actor>(system, how.host, broadcast_settings_of(config, storage.instance, how.starts_as_mirror),
-                             env, stats, events, log, applied);
+  auto of_broadcast = broadcast_settings_of(config, storage.instance, how.starts_as_mirror);
+  of_broadcast.replayed_transactions = storage.replayed.transactions;
+  all.broadcast = spawn<broadcast_actor>(system, how.host, std::move(of_broadcast), env, stats, events, log, applied);
   auto of_election = election_settings_of(config);
   of_election.copied = log.copied;
   all.election = spawn<election_actor>(system, how.host, of_election, env);

@@ -224,7 +224,7 @@ class node_process {
         stats_.longest_step_us.add(now_ms, duration_us);
         stats_.largest_step_work.add(now_ms, work);
       });
-    stats_.checkpoint_zxid = data.storage.database->zxid();
+    stats_.checkpoint_zxid = data.storage.state->zxid();
     stats_.database_loads.add(static_cast<std::uint64_t>(data.load_time.count()));
     stats_.members.set(config_.membership(), config_.id);
     stats_.members.set_own_addresses({config_.clients(), config_.peer_address});
@@ -408,7 +408,9 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   auto& config = plan.config;
   const auto types = open_node_types(config);
   signals on_signal;
-  auto data = open_node_data(given, plan);     // It holds the lock of the data directory until all actors have ended.
+  auto opened = open_node_data(given, plan);  // It holds the lock of the data directory until all actors have ended.
+  if (!opened) return 0;
+  auto& data = *opened;
   if (data.links.fresh) config.fenced_by = 0;  // The fenced data was set aside.
   if (zookeeper_zxid) record_zookeeper_files(given, *zookeeper_zxid);
   // The repository belongs to the ensemble that has fenced the node.

@@ -19,6 +19,7 @@ struct node_data {
 };
 
 /// `file`: the configuration as it was read. Logs what it has found. Throws persistence::storage_error.
-node_data open_node_data(const node_config& file, const start_plan&);
+/// Returns nothing if SIGTERM or SIGINT has interrupted a long start.
+std::optional<node_data> open_node_data(const node_config& file, const start_plan&);
 
 }  // namespace troupe::actors

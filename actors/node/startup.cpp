@@ -107,6 +107,7 @@ persistence::storage_settings storage_of(const node_config& c) {
   s.map_size_bytes = c.map_size_bytes;
   s.min_free_bytes = c.min_free_bytes;
   s.ballast = c.ballast;
+  s.replays_log = true;
   return s;
 }
 

@@ -7,11 +7,14 @@
 
 #include "cluster/commit/pipeline/delayed_zxid.hpp"
 #include "cluster/commit/pipeline/failover.hpp"
-#include "cluster/commit/pipeline/look_ahead.hpp"
 #include "cluster/commit/pipeline/transaction_applier.hpp"
 #include "cluster/commit/tenants/throttle.hpp"
+#include "cluster/tree/look_ahead.hpp"
 
 namespace troupe::commit {
+
+using tree::likely_path;
+using tree::look_ahead;
 
 namespace {
 

@@ -14,8 +14,9 @@ namespace troupe::status {
 
 inline bool is_wildcard(const endpoint& address) { return address.host == "0.0.0.0" || address.host == "::"; }
 
-/// Only `troupe status` knows this, and only of the nodes in a directory of `troupe up`.
-enum class process_state : std::uint8_t { unknown, stopped, hangs, answers };
+/// Only `troupe status` knows this, and only of the nodes in a directory of `troupe up`, or of a local node that is `starting`.
+/// Such a node reads its data, and has not opened its ports yet.
+enum class process_state : std::uint8_t { unknown, stopped, hangs, answers, starting };
 
 struct node_entry {
   node_id id = 0;

@@ -376,7 +376,30 @@ void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters
   }
 }
 
+remedy await_start(node_id id) {
+  return {"Wait until " + node_text(id) + " has read its data. A restart would begin that again.", "", {action::wait}};
+}
+
+finding node_starting(const ensemble_view& view, node_id id, severity level) {
+  return {"node-starting",
+          level,
+          id,
+          node_text(id) + " is starting: " + view.find(id)->connection_problem,
+          {await_start(id)}};
+}
+
+/// Returns true if the voters that are starting complete a quorum, so that nothing but time is needed.
+bool diagnose_starting_quorum(const ensemble_view& view, const electorate& voters, std::vector<finding>& out) {
+  auto starting = voters.missing;
+  std::erase_if(starting, [&](node_id id) { return process_of(view, id) != process_state::starting; });
+  for (const auto id : starting) out.push_back(node_starting(view, id, severity::critical));
+  auto expected = voters.present;
+  expected.insert(expected.end(), starting.begin(), starting.end());
+  return !starting.empty() && view.members.quorum(expected);
+}
+
 finding node_down(const ensemble_view& view, node_id id) {
+  if (process_of(view, id) == process_state::starting) return node_starting(view, id, severity::warning);
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
   if (view.report_of(id) != nullptr || is_foreign(view, id)) return found;
@@ -507,6 +530,8 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
   for (const auto id : ids) {
     if (const auto excluded = exclusion_of(view, id))
       to.push_back(excluded->remedies.front());
+    else if (process_of(view, id) == process_state::starting)
+      to.push_back(await_start(id));
     else if (is_foreign(view, id))
       to.push_back(rejoin_foreign_node(view, id));
     else if (is_outgrown(view, id) && view.is_down(id))
@@ -547,6 +572,7 @@ void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
         out.emplace_back(std::move(*excluded)).level = severity::critical;
     // The remedies for a lost quorum would make a second ensemble beside the recovered one.
     if (std::ranges::count(out, "node-fenced", &finding::id) != 0) return;
+    if (diagnose_starting_quorum(view, voters, out)) return;
     auto found = reason_for_no_leader(view, voters);
     found.id = "no-quorum";
     found.level = severity::critical;

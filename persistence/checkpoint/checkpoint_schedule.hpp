@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "persistence/store/log_store.hpp"
+#include "persistence/store/replayed_log.hpp"
 
 namespace troupe::persistence {
 
@@ -32,6 +33,14 @@ class checkpoint_schedule {
       bytes_ += stored_bytes(r);
       has_large_record_ |= stored_bytes(r) / 4 >= limits_.growth;
     }
+  }
+  void replayed(const replayed_log& log) {
+    if (log.transactions == 0) return;
+    transactions_ += log.transactions;
+    bytes_ += log.bytes;
+    has_large_record_ |= log.largest_record_bytes / 4 >= limits_.growth;
+    least_tree_bytes_ = log.tree_bytes_before;
+    note_tree_size(log.tree_bytes_before);
   }
   /// Call this before transactions are applied, or the first deletes after a start or a snapshot would go unnoticed.
   void note_tree_size(std::uint64_t tree_bytes) { most_tree_bytes_ = std::max(most_tree_bytes_, tree_bytes); }

@@ -5,7 +5,6 @@
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
 #include "persistence/store/file_io.hpp"
-#include "schema/flat_message.hpp"
 
 namespace troupe::persistence {
 
@@ -26,17 +25,6 @@ std::filesystem::path require_data(std::filesystem::path directory) {
     throw storage_error(directory.string() + ": is not the data directory of a node; specify the node's data-dir" +
                         (std::filesystem::exists(directory / "node-1", ignored) ? ", such as node-1/data in it" : ""));
   return directory;
-}
-
-void apply_record(tree::database& to, const log_record& record, std::vector<tree::applied_change>& changes) {
-  changes.clear();
-  wire::flat_message message(record.payload);
-  const auto transaction = message.get<wire::Transaction>();
-  const auto id = to.epochs().last_id();
-  if (id != 0 && epoch_of(record.zxid) == epoch_of(to.zxid()) && transaction.getEpochId() != id)
-    throw std::logic_error("transaction " + zxid_text(record.zxid) + " is of another fork of the history than " +
-                           zxid_text(to.zxid()));
-  to.apply(record.zxid, transaction, changes);
 }
 
 stopped_directory::stopped_directory(const std::filesystem::path& directory)

@@ -9,6 +9,7 @@
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/log/lmdb_log.hpp"
+#include "persistence/log/log_replay.hpp"
 
 namespace troupe::persistence {
 
@@ -53,8 +54,5 @@ class stopped_directory {
 inline std::uint64_t records_between(zxid_t after, zxid_t last) {
   return epoch_of(after) == epoch_of(last) ? static_cast<std::uint64_t>(last - after) : counter_of(last);
 }
-
-/// Applies one record of a log to the tree.
-void apply_record(tree::database&, const log_record&, std::vector<tree::applied_change>&);
 
 }  // namespace troupe::persistence

@@ -14,6 +14,7 @@
 #include "persistence/directory/small_files.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/log/journaled_log.hpp"
+#include "persistence/log/log_replay.hpp"
 #include "persistence/repair/healing.hpp"
 #include "persistence/store/file_io.hpp"
 
@@ -57,9 +58,21 @@ std::size_t staggered_flush_bytes(const storage_settings& settings) {
   return settings.flush_bytes * percent_by_node[settings.self % percent_by_node.size()] / 100;
 }
 
-/// Peers must recognize a fork before the log is replayed. Only the two ends of each epoch are read.
+/// Only the record itself proves that the log before it is the committed history. A log that has lost its last write may end in
+/// records that this write had truncated.
+bool holds_commit_point(log_store& log, zxid_t point) { return log.find(std::array{point}, 1).missing.empty(); }
+
+/// The running node delivers whatever this leaves. A mirror, which has not entered an epoch, replays its log into two trees.
+replayed_log replay_committed(const storage_settings& s, medium& on, log_store& log, tree::database& db) {
+  if (!s.replays_log || log.state().current_epoch == 0) return {};
+  const auto last = read_commit_point(s.directory, on);
+  if (last <= db.zxid() || !holds_commit_point(log, last)) return {};
+  return replay_log(log, db, last, s.on_replaying);
+}
+
+/// Peers must recognize a fork before the rest of the log is replayed. Only the two ends of each epoch are read.
 void add_logged_epochs(storage& out) {
-  for (auto after = out.state->zxid(); after < out.committed;) {
+  for (auto after = out.database->zxid(); after < out.committed;) {
     const auto first = out.log->read(after, 1).records;
     if (first.empty()) return;
     const auto next_epoch = make_zxid(epoch_of(first.front().zxid) + 1, 0);
@@ -87,16 +100,14 @@ void load_epochs(storage& out) {
   }
 }
 
-/// Neither `committed` nor `epochs` ends before the checkpoint.
+/// Neither `committed` nor `epochs` ends before the tree.
 void load_commit_point(const storage_settings& s, medium& on, storage& out) {
-  out.committed = out.state->zxid();
-  if (out.database) out.epochs = out.database->epochs();
+  out.committed = out.database->zxid();
+  out.epochs = out.database->epochs();
   const auto point = read_commit_point(s.directory, on);
   if (point <= out.committed) return;
-  // Only the record itself proves that the log before it is the committed history. A log that has lost its last write
-  // may end in records that this write had truncated.
   const bool awaits_repair = std::find(out.damaged.begin(), out.damaged.end(), point) != out.damaged.end();
-  if (awaits_repair || out.log->find(std::array{point}, 1).missing.empty()) {
+  if (awaits_repair || holds_commit_point(*out.log, point)) {
     out.committed = point;
     if (out.damaged.empty()) load_epochs(out);
     return;
@@ -202,7 +213,9 @@ void open_stores(const storage_settings& s, medium& on, storage& out) {
   auto state = std::make_unique<lmdb_state>(s.directory / "state", s.map_size_bytes, on);
   settle_install(*log, *state);
   check_consistency(s.directory, log->state(), state->zxid());
-  out.database = state->load();
+  out.database = state->load(s.on_loading);
+  out.checkpoint_znodes = out.database->node_count();
+  out.replayed = replay_committed(s, on, *log, *out.database);
   out.log = std::move(log), out.state = std::move(state);
 }
 

@@ -72,7 +72,8 @@ void open_stores_warily(const storage_settings& s, volume& on, storage& out) {
 /// Damage that the node can live with, or be rid of with the help of others.
 void look_for_damage(const storage_settings& s, bool everywhere, medium& on, storage& out) {
   auto checkpoint = out.state->zxid();
-  auto damaged = out.log->damaged(everywhere ? out.log->state().base : checkpoint);
+  // The replay has verified the records up to the tree's zxid.
+  auto damaged = out.log->damaged(everywhere ? out.log->state().base : out.database->zxid());
   if (damaged.empty()) return;
   auto place = (s.directory / "log").string() + ": ";
   if (damaged.front() <= checkpoint) {

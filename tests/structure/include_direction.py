@@ -28,7 +28,7 @@ ALLOWED = {
 
     "persistence/store": "cluster cluster/tree cluster/zab",
     "persistence/lmdb": "persistence/store",
-    "persistence/log": "cluster cluster/members cluster/zab persistence/store persistence/lmdb",
+    "persistence/log": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb",
     "persistence/checkpoint": "cluster/tree persistence/store persistence/lmdb",
     "persistence/directory": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
                              "persistence/checkpoint cluster/health",

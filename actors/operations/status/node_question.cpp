@@ -50,6 +50,12 @@ status::node_answer ask_node(node_access& access, const named_node& node) {
   status::node_answer answer{.id = node.id, .deployed = node.deployed};
   const bool is_stopped = node.pid == 0U;
   const bool port_answers = !is_stopped && node.port.port != 0 && access.ask(node.port, "ruok");
+  if (!port_answers && !node.start_progress.empty()) {
+    answer.client_address = node.client_address;
+    answer.process = starting;
+    answer.problem = "it is " + node.start_progress;
+    return answer;
+  }
   if (node.pid) {
     answer.client_address = node.client_address;
     answer.process = is_stopped ? stopped : port_answers ? answers : hangs;

@@ -18,6 +18,7 @@ struct named_node {
   http_port http{};
   std::optional<status::deployment> deployed{};  ///< used unless the node reports its own
   std::optional<std::uint32_t> pid{};            ///< known only in a directory of `troupe up`; 0: the node does not run
+  std::string start_progress{};                  ///< empty unless it is on this machine and still reads its data
 };
 
 struct named_ensemble {

@@ -1,7 +1,7 @@
 // The order of replies, and what preparation sees while proposals are pending.
 
 #include "cluster/commit/connection.hpp"
-#include "cluster/commit/pipeline/look_ahead.hpp"
+#include "cluster/tree/look_ahead.hpp"
 #include "harness.hpp"
 
 using namespace troupe;
@@ -293,7 +293,7 @@ TEST_CASE("a connection whose waiting requests exceed the limit in bytes is clos
 TEST_CASE_FIXTURE(order_fixture, "the path of a transaction is found without decoding it") {
   e.now_ms &= ~std::int64_t{0xff};  // so that the time does not begin with a slash
   c.call(op::create, create_body("/some-znode", "/data"));
-  CHECK(commit::likely_path(e.records.back().payload) == "/some-znode");
+  CHECK(tree::likely_path(e.records.back().payload) == "/some-znode");
   c.call(op::set_data, set_body("/some-znode", "/data"));
-  CHECK(commit::likely_path(e.records.back().payload) == "/some-znode");
+  CHECK(tree::likely_path(e.records.back().payload) == "/some-znode");
 }

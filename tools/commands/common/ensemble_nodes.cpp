@@ -9,6 +9,7 @@
 #include "actors/node/start_record.hpp"
 #include "base/text.hpp"
 #include "persistence/directory/directory_state.hpp"
+#include "persistence/directory/start_progress.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 
@@ -43,7 +44,11 @@ operations::named_node describe_node(const node_config& config, const word_port&
   // The request for the status has no login. Without its answer, a node that refuses `diag` would show no findings.
   if (!is_loopback(http.where.host)) require_wanted_tls(http, options);
   if (http.authorities.empty()) http.authorities = config.tls.authorities.string();
-  return {.id = config.id, .port = port.where, .client_address = config.clients(), .http = http};
+  return {.id = config.id,
+          .port = port.where,
+          .client_address = config.clients(),
+          .http = http,
+          .start_progress = persistence::read_start_progress(config.data_dir)};
 }
 
 status::deployment deployment_of(const ensemble_node& node) {

@@ -5,13 +5,12 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
-#include <vector>
 
 #include "cluster/tree/database.hpp"
 #include "schema/bytes.hpp"
 #include "schema/jute.hpp"
 
-namespace troupe::commit {
+namespace troupe::tree {
 
 /// Most requests begin with it, behind their header.
 inline std::string_view likely_path(std::string_view request, std::size_t header_bytes) {
@@ -33,9 +32,9 @@ inline std::string_view likely_path(const shared_bytes& transaction) {
 }
 
 /// To be called before the work on each item of the batch.
-template <class Item, class PathOf>
-void look_ahead(const tree::database& db, const std::vector<Item>& batch, const Item& next, PathOf path_of) {
-  constexpr auto step = tree::database::prefetched_at_once;
+template <class Batch, class Item, class PathOf>
+void look_ahead(const database& db, const Batch& batch, const Item& next, PathOf path_of) {
+  constexpr auto step = database::prefetched_at_once;
   const auto at = static_cast<std::size_t>(&next - batch.data());
   const auto count = std::min(step, batch.size() - at);
   if (at % step != 0 || count < 2) return;
@@ -44,4 +43,4 @@ void look_ahead(const tree::database& db, const std::vector<Item>& batch, const 
   db.prefetch_paths({paths.data(), count});
 }
 
-}  // namespace troupe::commit
+}  // namespace troupe::tree
