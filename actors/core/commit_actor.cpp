@@ -255,7 +255,7 @@ bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next)
   dispatch();
   announce_level();
   tell_feed();
-  checkpoint_if_due();
+  if (!collector_.can_pause(processor_.database())) checkpoint_if_due();
   return next == ops.size();
 }
 

@@ -124,7 +124,12 @@ void state_changes::append(state_changes later) {
 state_delta state_changes::take_rows() {
   state_delta out{others_.zxid, {}, others_.partial};
   auto& rows = out.entries;
-  rows.reserve(others_.entries.size() + removed_.size() + nodes_);
+  const auto count_of = [](const state_changes& step) {
+    return step.others_.entries.size() + step.removed_.size() + step.nodes_;
+  };
+  auto count = count_of(*this);
+  for (const auto& later : appended_) count += count_of(later);
+  rows.reserve(count);
   const auto nodes_at = others_.entries.begin() + static_cast<std::ptrdiff_t>(nodes_at_);
   std::move(others_.entries.begin(), nodes_at, std::back_inserter(rows));
 

@@ -5,10 +5,13 @@
 namespace troupe::persistence {
 
 std::optional<tree::state_changes> change_collector::collect(tree::database& db, std::size_t max_bytes) {
-  constexpr std::size_t step_bytes = std::size_t{2} << 20;
+  // A write waits for several steps, so they are short unless the clients would outrun them.
+  const std::size_t step_bytes = can_pause(db) ? std::size_t{512} << 10 : std::size_t{2} << 20;
+  const auto changes_before = db.delta_size();
   // LMDB's pages do not count, because the store writes so many rows in small transactions.
   auto step =
       db.take_changes(tree::checkpoint_cost(step_bytes, 0), tree::checkpoint_cost(sizeof(tree::state_entry), 0));
+  outrun_at_changes_ = (changes_before + db.delta_size()) / 2;
   bytes_ = step_bytes + (collected_ ? bytes_ : 0);
   if (collected_)
     collected_->append(std::move(step));
