@@ -142,6 +142,7 @@ struct NodeReport {
   membersEdited @58 :Bool;
   extensions @59 :List(ExtensionReport);  # absent: unknown
   stalledConnections @65 :UInt64;
+  checkpointPercent @66 :UInt8;
 }
 
 struct StatusMember {

@@ -78,6 +78,7 @@ struct checkpointer_stats {
   latency_summary checkpoint_writes;
   relaxed<std::int64_t> checkpoint_zxid, checkpoint_wall_ms;
   relaxed<std::uint64_t> checkpoints;
+  relaxed<std::uint64_t> checkpoint_percent;          ///< of a write that takes long; 0: there is none
   relaxed<std::uint64_t> state_size, scrubbed_state;  ///< bytes
 };
 

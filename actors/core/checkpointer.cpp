@@ -34,7 +34,9 @@ checkpointer::checkpointer(caf::actor_config& cfg, checkpointer_settings setting
       settings_(settings),
       env_(env),
       stats_(stats),
-      state_(std::move(state)) {}
+      state_(std::move(state)) {
+  state_->report_progress_to([this](std::uint64_t done, std::uint64_t of) { on_progress(done, of); });
+}
 
 caf::behavior checkpointer::make_behavior() {
   return inbox::receive(
@@ -104,6 +106,7 @@ void checkpointer::write_waiting() {
   }
   if (!next_part_) next_part_ = take_part();
   if (!make_room_for(*next_part_)) {
+    end_progress();
     if (is_accepted)
       to_.commit.send(msg::space{true, env_.free_bytes()});  // The last deletes may be too few for a checkpoint.
     else if (can_take_in_more(*next_part_, settings_.memory_bytes))
@@ -113,6 +116,7 @@ void checkpointer::write_waiting() {
   const auto zxid = next_part_->zxid;
   const bool partial = next_part_->partial;
   state_->write(*next_part_);
+  end_progress();
   next_part_.reset();
   stats_.checkpoint_writes.add(static_cast<std::uint64_t>(env_.monotonic_us() - before_us));
   if (waiting_) return own_inbox().send(msg::turn{});
@@ -156,9 +160,35 @@ void checkpointer::compact_if_due() {
   measure_file();
   // A learner that is copying the checkpoint would have to wait for its next chunk.
   if (!compactions_.is_due(usage_, env_.monotonic_ms()) || !readers_.empty()) return;
-  if (!compactor_.run(*state_, env_)) return;
+  const bool is_compacted = compactor_.run(*state_, env_);
+  end_progress();
+  if (!is_compacted) return;
   compactions_ = {};
   measure_file();
+}
+
+/// No tick arrives during a write, so its progress is the sign that the disk responds.
+void checkpointer::on_progress(std::uint64_t done, std::uint64_t of) {
+  constexpr std::int64_t sign_of_life_every_ms = 250;
+  constexpr std::int64_t long_write_ms = 5'000;
+  constexpr std::int64_t line_every_ms = 10'000;
+  const auto now_ms = env_.monotonic_ms();
+  if (!busy_since_ms_) busy_since_ms_ = now_ms;
+  const auto busy_ms = now_ms - *busy_since_ms_;
+  if (now_ms < next_sign_of_life_ms_) return;
+  next_sign_of_life_ms_ = now_ms + sign_of_life_every_ms;
+  to_.broadcast.send(msg::checkpointer_alive{});
+  if (busy_ms < long_write_ms) return;
+  const auto percent = std::clamp<std::uint64_t>(of == 0 ? 0 : done * 100 / of, 1, 99);
+  stats_.checkpoint_percent = percent;
+  if (now_ms < next_progress_line_ms_) return;
+  next_progress_line_ms_ = now_ms + line_every_ms;
+  spdlog::info(fmt::format("writing the checkpoint: {} % after {} s", percent, busy_ms / 1000));
+}
+
+void checkpointer::end_progress() {
+  busy_since_ms_.reset();
+  stats_.checkpoint_percent = 0;
 }
 
 void checkpointer::announce_checkpoint(zxid_t zxid) {

@@ -47,6 +47,8 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   void announce_checkpoint(zxid_t);
   void measure_file();
   void compact_if_due();
+  void on_progress(std::uint64_t done, std::uint64_t of);
+  void end_progress();
 
   const checkpointer_settings settings_;
   const environment& env_;
@@ -57,6 +59,9 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   bool installing_ = false;
   std::int64_t scrubbed_us_ = 0;  ///< when a part of the checkpoint was read again
   bool lacks_space_ = false;
+  std::optional<std::int64_t> busy_since_ms_;  ///< of the write or compaction in progress
+  std::int64_t next_sign_of_life_ms_ = 0;
+  std::int64_t next_progress_line_ms_ = 0;
   persistence::file_usage usage_;
   persistence::compaction_schedule compactions_;
   compactor compactor_{"checkpoint"};

@@ -268,6 +268,7 @@ void status_actor::add_statistics(status::node_report& report) {
   if (const auto shown = stats.status.get())
     report.refused = refusals_.update(stats.requests_refused(), *shown, env_.monotonic_ms());
   report.stalled_connections = refusals_.recent_stalls(stats.connections_stalled, env_.monotonic_ms());
+  report.checkpoint_percent = static_cast<std::uint8_t>(stats.checkpoint_percent.load());
   report.certificate_expires_s = stats.certificate_ends_s;
   report.extensions = stats.extensions.get();
   if (!stats.backups.wanted) return;

@@ -296,6 +296,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   auto links = to.initLinks(size_of(from.links));
   for (unsigned i = 0; i < links.size(); ++i) write(links[i], from.links[i]);
   to.setCheckpointStalled(from.checkpoint_stalled);
+  to.setCheckpointPercent(from.checkpoint_percent);
   to.setCertificateExpiresS(from.certificate_expires_s);
   if (from.extensions) write_extensions(to, *from.extensions);
   if (from.backups) write(to.initBackups(), *from.backups);
@@ -325,6 +326,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.sent_us = read_time(from.getSentUs());
   for (const auto one : limited(from.getLinks())) to.links.push_back(read(one));
   to.checkpoint_stalled = from.getCheckpointStalled();
+  to.checkpoint_percent = from.getCheckpointPercent();
   to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);
   if (from.hasExtensions()) to.extensions = read(from.getExtensions());
   if (from.hasBackups()) to.backups = read(from.getBackups());

@@ -151,6 +151,7 @@ struct node_report {
   std::int64_t sent_us = 0;          ///< on its monotonic clock
   std::vector<link_report> links{};  ///< to the other members; earlier releases report none
   bool checkpoint_stalled = false;
+  std::uint8_t checkpoint_percent = 0;  ///< of a write that takes long; 0: there is none
   health::member_memories memories{};
   refusals refused{};
   std::uint64_t stalled_connections = 0;  ///< recently closed, because they held memory without progress

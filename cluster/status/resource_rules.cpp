@@ -43,6 +43,17 @@ finding stalled_checkpoint(const ensemble_view& view, const node_report& report)
   return found;
 }
 
+finding running_checkpoint(const node_report& report) {
+  finding found{
+      "checkpoint-running", severity::info, report.id,
+      node_text(report.id) + " is writing its checkpoint: " + std::to_string(report.checkpoint_percent) + " % done"};
+  found.remedies.push_back(
+      {"No action is needed. A node that needs a copy of this checkpoint waits until it is written.",
+       "",
+       {action::wait}});
+  return found;
+}
+
 /// `troupe certs --dir=DIR NAME` for the file DIR/NAME.pem.
 std::string renewal_command(const std::string& file) {
   const auto name_at = file.rfind('/') + 1;
@@ -96,6 +107,7 @@ void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
     if (report.health.disk_space != health::state::ok) out.push_back(low_disk(report, node));
     if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(view, report));
     if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(view, report));
+    if (!report.checkpoint_stalled && report.checkpoint_percent != 0) out.push_back(running_checkpoint(report));
     const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
     if (report.certificate_expires_s != 0 && left_ms < certificate_warning_ms)
       out.push_back(expiring_certificate(report, node, left_ms));

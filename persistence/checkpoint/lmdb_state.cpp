@@ -7,6 +7,7 @@
 
 #include "cluster/tree/state_changes.hpp"
 #include "persistence/checkpoint/mass_deletes.hpp"
+#include "persistence/checkpoint/replaced_file.hpp"
 #include "persistence/checkpoint/sorted_rows.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
 #include "persistence/store/file_io.hpp"
@@ -126,7 +127,12 @@ std::size_t lmdb_state::reusable_bytes() const { return env_->reusable_bytes(); 
 
 std::optional<std::string> lmdb_state::compact() {
   if (install_ || (unfinished_ && unfinished_->copy)) return "the next checkpoint is being written to a second file";
-  return guarded([&] { return env_->compact(); });
+  return guarded([&] {
+    replaced_file old(env_->file());
+    auto obstacle = env_->compact(progress_);
+    old.free_in_steps([&] { progress_(1, 1); });
+    return obstacle;
+  });
 }
 
 state_sum lmdb_state::sum_of(table_txn& txn) {
@@ -159,21 +165,25 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
     throw std::logic_error("checkpoint: " + zxid_text(delta.zxid) + " written after " + zxid_text(zxid_));
   abandon_install();
   const auto write_whole = [&] {
-    if (delta.entries.size() < many_rows) return write_rows(*env_, delta, sum_);
+    if (delta.entries.size() < many_rows) return write_rows(*env_, delta, sum_, progress_);
+    progress_(0, 1);
     const sorted_rows sorted(delta);
     if (const auto cost = sorted.estimate(*env_, rows()); !prefers_rewrite(*env_, cost)) {
       reuse_pages_if_space_is_short(*env_, cost.in_place_bytes);
-      return write_rows(*env_, delta, sum_);
+      return write_rows(*env_, delta, sum_, progress_);
     }
     env_->reopen();  // LMDB keeps the page buffers of earlier transactions, and the new file has its own.
     const auto replacement = env_->begin_replacement(table_checkpoint + 1);
     read_ahead(*env_, true);
-    const auto [before, after] = sorted.merge(*env_, *replacement);
+    const auto [before, after] =
+        sorted.merge(*env_, *replacement, [&](std::uint64_t old_rows) { progress_(old_rows, rows()); });
     read_ahead(*env_, false);
     require_sum(before);
     const auto record = encode({delta.zxid, false, after});
     replacement->append(table_checkpoint, key_checkpoint, {record.data(), record.size()});
+    replaced_file old(env_->file());
     replacement->commit();
+    old.free_in_steps([&] { progress_(1, 1); });
     return after;
   };
   const auto sum = delta.partial || unfinished_ ? write_part(delta) : write_whole();
@@ -195,7 +205,7 @@ tree::state_delta lmdb_state::unfinished_checkpoint::take_collected(zxid_t as_of
 bool lmdb_state::stage_parts() {
   if (!unfinished_) unfinished_ = unfinished_checkpoint{nullptr, sum_, {}};
   auto& [copy, sum, collected] = *unfinished_;
-  if (!copy) copy = env_->stage_copy();
+  if (!copy) copy = env_->stage_copy(part_of(progress_, 0, 2));
   if (copy && !collected.empty()) write_to_copy(unfinished_->take_collected(zxid_));
   return copy != nullptr;
 }
@@ -205,8 +215,12 @@ void lmdb_state::write_to_copy(const tree::state_delta& rows) {
   constexpr std::size_t max_cost_bytes = std::size_t{8} << 20;
   tree::state_delta slice{rows.zxid, {}};
   std::size_t cost_bytes = 0;
+  std::size_t written_rows = 0;
+  const auto of_rows = part_of(progress_, 1, 2);  // Copying the file is the first half.
   const auto write_slice = [&] {
-    unfinished_->sum = write_rows(unfinished_->copy->tables(), slice, unfinished_->sum);
+    unfinished_->sum = write_rows(unfinished_->copy->tables(), slice, unfinished_->sum, no_progress);
+    written_rows += slice.entries.size();
+    of_rows(written_rows, rows.entries.size());
     slice.entries.clear();
     cost_bytes = 0;
   };
@@ -222,6 +236,7 @@ bool lmdb_state::make_room_for(const tree::state_delta& delta, std::size_t free_
   return guarded([&] {
     if (!delta.partial && !unfinished_) {
       if (delta.entries.size() < many_rows) return true;
+      progress_(0, 1);
       const auto cost = sorted_rows(delta).estimate(*env_, rows());
       if (prefers_rewrite(*env_, cost)) return true;
       const auto in_place_bytes = fit_in_place(*env_, delta, cost.in_place_bytes);
@@ -244,16 +259,19 @@ std::optional<state_sum> lmdb_state::write_part(const tree::state_delta& part) {
   auto& [copy, sum, collected] = *unfinished_;
   if (copy) {
     write_to_copy(part);
-    if (!part.partial) copy->commit();
+    if (part.partial) return sum;
+    replaced_file old(env_->file());
+    copy->commit();
+    old.free_in_steps([&] { progress_(1, 1); });
     return sum;
   }
   for (const auto& entry : part.entries) collected[{entry.where, entry.key}] = entry.value;
   if (part.partial) return std::nullopt;
-  return write_rows(*env_, unfinished_->take_collected(part.zxid), sum);
+  return write_rows(*env_, unfinished_->take_collected(part.zxid), sum, progress_);
 }
 
 state_sum lmdb_state::write_rows(table_store& to, const tree::state_delta& delta,
-                                 const std::optional<state_sum>& before) const {
+                                 const std::optional<state_sum>& before, const progress& of_rows) const {
   std::size_t bytes = 0;
   for (auto& e : delta.entries) bytes += e.value.size() + 64;
   to.ensure_room(bytes);
@@ -262,7 +280,9 @@ state_sum lmdb_state::write_rows(table_store& to, const tree::state_delta& delta
       auto txn = to.begin(table_txn::mode::write);
       sum = before ? *before : sum_of(*txn);
       auto last = last_keys(*txn);
+      std::size_t begun_rows = 0;
       for (const auto* row : in_write_order(delta)) {
+        if (++begun_rows % many_rows == 0) of_rows(begun_rows, delta.entries.size());
         const auto& e = *row;
         auto table = index_of(e.where);
         auto former = txn->get(table, e.key);

@@ -32,6 +32,7 @@ class lmdb_state : public state_store {
   bool installed() const { return installed_; }  ///< the checkpoint came by install_chunk and was not written since
   void write(const tree::state_delta&) override;
   bool make_room_for(const tree::state_delta&, std::size_t free_memory_bytes) override;
+  void report_progress_to(const progress& of_writes) override { progress_ = of_writes; }
   std::unique_ptr<tree::database> load() override { return load(no_progress); }
   std::unique_ptr<tree::database> load(const progress& of_rows);
   std::uint64_t rows() const { return sum_ ? sum_->count : 0; }  ///< 0 if it does not say
@@ -78,7 +79,8 @@ class lmdb_state : public state_store {
   template <class F>
   auto guarded(F&& f);
   void write_unguarded(const tree::state_delta&);
-  state_sum write_rows(table_store&, const tree::state_delta&, const std::optional<state_sum>& before) const;
+  state_sum write_rows(table_store&, const tree::state_delta&, const std::optional<state_sum>& before,
+                       const progress& of_rows) const;
   /// Returns whether the parts go to a copy of the file, which is made as soon as the disk has space for it.
   bool stage_parts();
   void write_to_copy(const tree::state_delta&);
@@ -109,6 +111,7 @@ class lmdb_state : public state_store {
   std::optional<install> install_;  ///< after env_: ends before it
   std::optional<unfinished_checkpoint> unfinished_;
   std::optional<std::string> poisoned_;
+  progress progress_ = no_progress;
 };
 
 }  // namespace troupe::persistence

@@ -39,7 +39,10 @@ sorted_rows::write_cost sorted_rows::estimate(table_store& store, std::size_t st
           std::max(changed_bytes, live_bytes) + added_bytes};
 }
 
-std::pair<state_sum, state_sum> sorted_rows::merge(table_store& from, table_replacement& to) const {
+std::pair<state_sum, state_sum> sorted_rows::merge(table_store& from, table_replacement& to,
+                                                   const std::function<void(std::uint64_t old_rows)>& on_merged) const {
+  constexpr std::size_t report_every_bytes = std::size_t{1} << 20;
+  std::size_t unreported_bytes = 0;
   state_sum before;
   state_sum after;
   std::string sealed;
@@ -49,6 +52,10 @@ std::pair<state_sum, state_sum> sorted_rows::merge(table_store& from, table_repl
     const auto append = [&](std::uint64_t key, std::string_view stored) {
       if (!to.append(table, key, stored)) throw data_damage(from.file().string() + ": the keys are out of order");
       after.add(where, key, stored);
+      unreported_bytes += stored.size();
+      if (unreported_bytes < report_every_bytes) return;
+      unreported_bytes = 0;
+      on_merged(before.count);
     };
     const auto old = txn->cursor(table);
     auto next = tables_[table].begin();

@@ -31,7 +31,9 @@ class sorted_rows {
   write_cost estimate(table_store&, std::size_t stored_rows) const;
 
   /// Appends the rows of `from`, as changed by these, to `to`. Returns the sums of the old rows and of the new rows.
-  std::pair<state_sum, state_sum> merge(table_store& from, table_replacement& to) const;
+  /// Calls `on_merged` after about each MiB.
+  std::pair<state_sum, state_sum> merge(table_store& from, table_replacement& to,
+                                        const std::function<void(std::uint64_t old_rows)>& on_merged) const;
 
  private:
   std::array<std::vector<std::pair<std::uint64_t, const tree::state_entry*>>, table_count> tables_;

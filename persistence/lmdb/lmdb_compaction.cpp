@@ -25,7 +25,8 @@ std::uint64_t require_free_space(const std::filesystem::path& file, std::uint64_
 }
 
 /// The node's other files may grow meanwhile, and a failed write of theirs would stop the node. So the copy gives up first.
-void copy_rows(lmdb_env& from, std::size_t tables, lmdb_replacement& to, std::uint64_t reserve_bytes) {
+void copy_rows(lmdb_env& from, std::size_t tables, lmdb_replacement& to, std::uint64_t reserve_bytes,
+               const std::function<void(std::size_t bytes)>& on_copied) {
   constexpr std::size_t check_every_bytes = std::size_t{1} << 20;
   std::size_t unchecked_bytes = 0;
   const auto txn = from.begin(table_txn::mode::read);
@@ -36,6 +37,7 @@ void copy_rows(lmdb_env& from, std::size_t tables, lmdb_replacement& to, std::ui
       if (unchecked_bytes >= check_every_bytes) {
         require_free_space(from.file(), reserve_bytes + unchecked_bytes);
         from.drop_resident();
+        on_copied(unchecked_bytes);
         unchecked_bytes = 0;
       }
       if (!to.append(table, row->key(), row->value()))
@@ -47,7 +49,7 @@ void copy_rows(lmdb_env& from, std::size_t tables, lmdb_replacement& to, std::ui
 
 }  // namespace
 
-std::optional<std::string> lmdb_env::compact() {
+std::optional<std::string> lmdb_env::compact(const progress& of_bytes) {
   constexpr std::size_t slack_bytes = std::size_t{1} << 20;
   const auto live_bytes = used_bytes() - reusable_bytes();
   const bool was_reading_ahead = read_ahead_;
@@ -56,7 +58,11 @@ std::optional<std::string> lmdb_env::compact() {
     const auto free_bytes = require_free_space(file_, live_bytes / 2 * 3 + slack_bytes);
     replacement.emplace(*this);
     read_ahead(true);
-    copy_rows(*this, tables_.size(), *replacement, free_bytes / 4);
+    std::size_t copied_bytes = 0;
+    copy_rows(*this, tables_.size(), *replacement, free_bytes / 4, [&](std::size_t bytes) {
+      copied_bytes += bytes;
+      of_bytes(copied_bytes, live_bytes);
+    });
   } catch (const data_damage&) {
     throw;
   } catch (const storage_error& error) {

@@ -164,14 +164,14 @@ std::unique_ptr<table_replacement> lmdb_env::begin_replacement(std::size_t) {
   return std::make_unique<lmdb_replacement>(*this);
 }
 
-std::unique_ptr<staged_tables> lmdb_env::stage_copy() {
+std::unique_ptr<staged_tables> lmdb_env::stage_copy(const progress& of_bytes) {
   // The copy must not take the space that its changes and the transaction log need.
   constexpr std::size_t reserve_bytes = std::size_t{64} << 20;
   std::error_code error;
   const auto space = std::filesystem::space(file_, error);
   if (error || space.available < file_bytes() / 4 * 5 + reserve_bytes) return nullptr;
   reopen();  // LMDB keeps the page buffers of earlier transactions, and the copy has its own.
-  return std::make_unique<lmdb_staging>(*this, lmdb_staging::start::copy);
+  return std::make_unique<lmdb_staging>(*this, lmdb_staging::start::copy, of_bytes);
 }
 
 bool lmdb_env::is_outdated() const {

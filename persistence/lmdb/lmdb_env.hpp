@@ -41,8 +41,8 @@ class lmdb_env : public table_store, public reads_ahead {
 
   std::unique_ptr<table_txn> begin(table_txn::mode) override;
   std::unique_ptr<table_replacement> begin_replacement(std::size_t) override;
-  std::unique_ptr<staged_tables> stage_copy() override;
-  std::optional<std::string> compact() override;  ///< lmdb_compaction.cpp
+  std::unique_ptr<staged_tables> stage_copy(const progress&) override;
+  std::optional<std::string> compact(const progress&) override;  ///< lmdb_compaction.cpp
   bool is_outdated() const override;
   const std::filesystem::path& file() const override { return file_; }
   std::size_t page_size() const override { return page_size_; }

@@ -1,11 +1,13 @@
 #include "persistence/lmdb/lmdb_staging.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <cerrno>
 
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/medium.hpp"
+#include "persistence/store/new_file.hpp"
 
 namespace troupe::persistence {
 
@@ -23,22 +25,28 @@ std::filesystem::path staging_directory(const lmdb_env& target, lmdb_staging::st
   return real_file(target) += from == lmdb_staging::start::empty ? ".incoming" : ".next";
 }
 
+/// A single sync of the whole copy would keep the disk from the transaction log.
+void copy_in_steps(const lmdb_env& from, const std::filesystem::path& to, const progress& of_bytes) {
+  const auto source = open_file(from.file(), O_RDONLY);
+  const auto size = from.file_bytes();
+  new_file copy(to);
+  for (std::size_t offset = 0; offset < size; offset += new_file::large_flushes) {
+    copy.write(read_at(source, from.file(), new_file::large_flushes, offset));
+    of_bytes(copy.size(), size);
+  }
+  copy.finish();
+}
+
 }  // namespace
 
 void lmdb_staging::remove_unfinished(const lmdb_env& target) {
   for (const auto from : {start::empty, start::copy}) system_medium().move(staging_directory(target, from), {});
 }
 
-lmdb_staging::lmdb_staging(lmdb_env& target, start from)
+lmdb_staging::lmdb_staging(lmdb_env& target, start from, const progress& of_copy)
     : target_(target), directory_(staging_directory(target, from)) {
   if (::mkdir(directory_.c_str(), 0700) != 0) fail_file(directory_, "create", errno);
-  if (from == start::copy) {
-    const auto copy = directory_ / "data.mdb";
-    std::error_code error;
-    std::filesystem::copy_file(target.file(), copy, error);
-    if (error) fail_file(copy, "write", error.value());
-    system_medium().open(copy, medium::mode::read)->sync();
-  }
+  if (from == start::copy) copy_in_steps(target, directory_ / "data.mdb", of_copy);
   staged_ = std::make_unique<lmdb_env>(directory_, 0, target_.tables_);
 }
 

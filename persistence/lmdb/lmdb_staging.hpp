@@ -13,7 +13,7 @@ namespace troupe::persistence {
 class lmdb_staging final : public staged_tables {
  public:
   enum class start { empty, copy };  ///< One of each can exist at a time.
-  lmdb_staging(lmdb_env& target, start);
+  lmdb_staging(lmdb_env& target, start, const progress& of_copy = no_progress);
   ~lmdb_staging() override;
   static void remove_unfinished(const lmdb_env& target);
 

@@ -172,7 +172,7 @@ std::size_t lmdb_log::reusable_bytes() const { return env_->reusable_bytes(); }
 std::optional<std::string> lmdb_log::compact() {
   return guarded_([&] {
     if (flush_) throw std::logic_error("log: a compaction during a flush");
-    return env_->compact();
+    return env_->compact(no_progress);
   });
 }
 

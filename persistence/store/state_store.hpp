@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "base/progress.hpp"
 #include "cluster/log_record.hpp"
 #include "cluster/tree/database.hpp"
 #include "cluster/zab/messages.hpp"
@@ -26,6 +27,8 @@ class state_store {
   virtual void write(const tree::state_delta&) = 0;
   /// False if the delta is a part of a checkpoint that fits neither on the disk nor into this much memory. Ask again later.
   virtual bool make_room_for(const tree::state_delta&, std::size_t /*free_memory_bytes*/) { return true; }
+  /// `write`, `make_room_for` and `compact` call this function often while their disk responds.
+  virtual void report_progress_to(const progress&) {}
   /// The whole checkpoint as a new database.
   virtual std::unique_ptr<tree::database> load() = 0;
 

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/progress.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::persistence {
@@ -94,10 +95,10 @@ class table_store {
   /// `tables` is the number of the store's tables. The default is one write transaction.
   virtual std::unique_ptr<table_replacement> begin_replacement(std::size_t tables);
   /// A copy of all rows, for a change that is too large for one transaction. Returns nullptr if there is no space for it.
-  virtual std::unique_ptr<staged_tables> stage_copy() { return nullptr; }
+  virtual std::unique_ptr<staged_tables> stage_copy(const progress&) { return nullptr; }
   /// Returns the free pages to the file system, atomically. No write, replacement or copy may be in progress. If the new file cannot be
   /// written, this returns the reason, and the store stays usable.
-  virtual std::optional<std::string> compact() { return std::nullopt; }
+  virtual std::optional<std::string> compact(const progress&) { return std::nullopt; }
   /// For a reader beside a running node: the node has replaced the file, so later commits are visible only after reopen().
   virtual bool is_outdated() const { return false; }
 

@@ -1,8 +1,14 @@
+#include <fcntl.h>
 #include <sys/stat.h>
+
+#include <algorithm>
+#include <fstream>
 
 #include "fixture.hpp"
 #include "persistence/checkpoint/change_collector.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/checkpoint/replaced_file.hpp"
+#include "persistence/store/file_io.hpp"
 #include "tests/cluster/tree/model.hpp"
 
 namespace troupe::tree::test {
@@ -86,6 +92,43 @@ TEST_CASE("changes that exceed the room of the collector are written in parts") 
   f.write(part, 0);
   f.write(f.collect(), 0);
   f.check_stored_tree();
+}
+
+TEST_CASE("the collector pauses between its steps until clients outrun it") {
+  rewritten_tree f(8'000);
+  CHECK_FALSE(f.collector.can_pause(f.db));
+  REQUIRE_FALSE(f.collector.collect(f.db, SIZE_MAX));
+  CHECK(f.collector.can_pause(f.db));
+  for (int i = 0; i < 8'000; ++i) f.apply(f.db.zxid() + 1, 3, {set_data("/" + std::to_string(i), "third", 2)});
+  CHECK_FALSE(f.collector.can_pause(f.db));
+}
+
+TEST_CASE("each way to write a large checkpoint reports rising progress") {
+  rewritten_tree f(20'000);
+  std::vector<std::uint64_t> percents;
+  f.state.report_progress_to([&](std::uint64_t done, std::uint64_t of) { percents.push_back(done * 100 / of); });
+  SUBCASE("a merge") { f.write(f.collect(), 0); }
+  SUBCASE("a part that goes to a copy") { f.write(f.collect(4 << 20), 0); }
+  SUBCASE("a compaction") { REQUIRE_FALSE(f.state.compact()); }
+  CHECK(percents.size() > 15);
+  CHECK(std::ranges::is_sorted(percents));
+}
+
+TEST_CASE("a replaced file is freed in steps, unless it has a reader or another name") {
+  const persistence::scratch directory;
+  const auto name = directory.path / "old";
+  std::ofstream(name) << std::string(9 << 20, 'x');
+  const bool has_leases = ::fcntl(persistence::open_file(name, O_RDWR).get(), F_SETLEASE, F_WRLCK) == 0;
+  std::ifstream reader;
+  int expected_steps = 0;
+  SUBCASE("it has neither") { expected_steps = has_leases ? 2 : 0; }
+  SUBCASE("it has a reader") { reader.open(name); }
+  SUBCASE("it has another name") { std::filesystem::create_hard_link(name, directory.path / "link"); }
+  persistence::replaced_file old(name);
+  std::filesystem::remove(name);
+  int steps = 0;
+  old.free_in_steps([&] { ++steps; });
+  CHECK(steps == expected_steps);
 }
 
 TEST_CASE("a part of a checkpoint has fewer rows where pages are larger") {

@@ -740,6 +740,16 @@ TEST_CASE("an observer that is down is started before it is given a vote") {
   for (const auto& found : diagnose(s.view)) CHECK(found.remedies.at(0).step.what != action::promote_observer);
 }
 
+TEST_CASE("a long checkpoint shows its progress until it stalls") {
+  scene s;
+  s.report(1).checkpoint_percent = 40;
+  CHECK(s.ids() == names{"checkpoint-running"});
+  CHECK(s.first().level == severity::info);
+  CHECK(s.says("node 1 is writing its checkpoint: 40 % done"));
+  s.report(1).checkpoint_stalled = true;
+  CHECK(s.ids() == names{"checkpoint-stalled"});
+}
+
 TEST_CASE("a pod is not told to read the kernel log") {
   scene s;
   s.view.find(1)->deployed = deployment{.started_by = deployment::kind::kubernetes, .name = "prod/troupe-0"};
