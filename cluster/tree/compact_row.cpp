@@ -51,7 +51,10 @@ class row_reader {
     constexpr auto most = std::numeric_limits<std::make_unsigned_t<T>>::max();
     constexpr unsigned bits = std::numeric_limits<std::make_unsigned_t<T>>::digits;
     std::uint64_t number = 0;
-    for (unsigned shift = 0; shift < bits && !rest_.empty(); shift += digit_bits) {
+    // Unrolled, the shifts are constant and only the last digit needs the check of its size.
+#pragma GCC unroll 10
+    for (unsigned shift = 0; shift < bits; shift += digit_bits) {
+      if (rest_.empty()) break;
       const auto byte = static_cast<unsigned char>(rest_.front());
       rest_.remove_prefix(1);
       const std::uint64_t digit = byte % more_digits;
@@ -102,7 +105,7 @@ std::string compact_row_of(const node_row& row) {
   return out;
 }
 
-std::optional<node_row> read_compact_row(std::string_view value) {
+[[gnu::flatten]] std::optional<node_row> read_compact_row(std::string_view value) {
   if (!value.starts_with(with_data) && !value.starts_with(with_null_data)) return {};
   row_reader in(value.substr(1));
   node_row row;

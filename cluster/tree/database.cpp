@@ -185,8 +185,24 @@ void database::prefetch_paths(std::span<const std::string_view> paths) const {
   const auto count = std::min(paths.size(), hashes.size());
   for (std::size_t i = 0; i < count; ++i) hashes[i] = path_index::hash(paths[i]);
   for (std::size_t i = 0; i < count; ++i) impl_->index.prefetch(hashes[i]);
-  for (std::size_t i = 0; i < count; ++i) impl_->index.prefetch_znode(hashes[i]);
+  std::array<const znode*, prefetched_at_once> found{};
+  for (std::size_t i = 0; i < count; ++i) found[i] = impl_->index.prefetch_znode(hashes[i]);
+  // In a smaller tree, the parents and the headers of the slabs stay in the CPU's cache.
+  constexpr std::size_t large_tree_znodes = 100'000;
+  if (impl_->node_count < large_tree_znodes) return;
+  for (const auto* z : found) {
+    if (!z) continue;
+    __builtin_prefetch(z->parent);
+    slabs::prefetch(z);
+  }
+  for (const auto* z : found) {
+    if (!z) continue;
+    __builtin_prefetch(z->parent->self);
+    __builtin_prefetch(z->parent->self + 1);
+    __builtin_prefetch(z->parent->slots + z->slot);
+  }
 }
+
 zk::stat database::stat_of(const znode& z) const { return impl::stat_of(z); }
 std::string_view database::data_of(const znode& z) const { return z.data(); }
 acl_ref database::acl_of(const znode& z) const { return impl_->acl_of(z); }

@@ -217,12 +217,24 @@ void database::impl::raise_level(level_t to) {
 }
 
 void database::impl::compact() {
-  memory.compact([this](const void* old_place, void* new_place) {
+  struct moved_znode {
+    std::uint64_t hash;
+    const znode* from;
+    znode* to;
+  };
+  std::vector<moved_znode> moves;
+  path_builder paths;
+  memory.compact([&](const void* old_place, void* new_place) {
     const auto* from = static_cast<const znode*>(old_place);
-    const auto path = path_of(*from);
+    auto* to = static_cast<znode*>(new_place);
+    const auto path = from->parent ? paths.child_of(*from->parent, from->name()) : "/";
     count_work(work_of_move + work_of_bytes(path.size() + from->data_size));
-    relocate(from, static_cast<znode*>(new_place), place(*this, path).entry);
+    relocate(from, to, nullptr);
+    if (from->parent) moves.push_back({path_index::hash(path), from, to});
   });
+  // The CPU waits for many entries of the index at once.
+  for (const auto& one : moves) index.prefetch(one.hash);
+  for (const auto& one : moves) index.relocate(one.hash, one.from, one.to);
 }
 
 void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<applied_change>& out) {

@@ -15,6 +15,7 @@
 #include "cluster/tree/database.hpp"
 #include "cluster/tree/expiry_queue.hpp"
 #include "cluster/tree/made_znodes.hpp"
+#include "cluster/tree/path_builder.hpp"
 #include "cluster/tree/path_index.hpp"
 #include "cluster/tree/quotas.hpp"
 #include "cluster/tree/tree_sum.hpp"
@@ -74,13 +75,15 @@ struct database::impl {
   bool loading = false;
   std::uint64_t loaded_next_serial = 0;
   std::size_t expected = 0;
-  std::vector<znode*> by_serial;
+  std::uint64_t last_serial = 0;
+  std::vector<std::pair<std::uint64_t, znode*>> by_serial;  ///< the znodes that may be parents
+  bool lists_leaves = false;  ///< a row did not tell of its children, so any znode may be a parent
   std::vector<std::pair<std::uint64_t, znode*>> unindexed;  ///< with their hashes: they wait for more
   std::vector<const znode*> unsummed;                       ///< their ACLs come later
   std::vector<std::shared_ptr<slabs>> lent;                 ///< other threads may still take from them
   std::map<znode*, children*> unexpected;                   ///< children of those whose rows told of none
   children* last_parent = nullptr;
-  std::string last_parent_path;  ///< without the slash at the end: empty for the root
+  path_builder loaded_paths;
 
   impl();
   ~impl();
@@ -129,6 +132,7 @@ struct database::impl {
   void check(const made_znode&);  ///< throws if it doesn't fit; else its parent is the last one
   void take(const made_znode&);
   void find_parent(std::uint64_t serial);
+  void list_leaves();
   void index_loaded();
   void load_session(session_id, wire::StateSession::Reader);
 };

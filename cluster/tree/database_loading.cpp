@@ -55,8 +55,7 @@ void database::impl::load_node(std::uint64_t serial, std::string_view row) {
 }
 
 void database::impl::check(const made_znode& made) {
-  if (!by_serial.empty() && made.node->serial <= by_serial.back()->serial)
-    throw std::runtime_error("its key does not ascend");
+  if (made.node->serial <= last_serial) throw std::runtime_error("its key does not ascend");
   if (made.parent != 0)
     find_parent(made.parent);
   else if (root)
@@ -66,19 +65,18 @@ void database::impl::check(const made_znode& made) {
 void database::impl::take(const made_znode& made) {
   auto* z = made.node;
   if (made.parent != 0) {
-    const auto parent_size = last_parent_path.size();
-    last_parent_path.append(1, '/').append(z->name());
-    const auto hash = path_index::hash(last_parent_path);
-    hang(z, *last_parent, last_parent_path.size());
-    last_parent_path.resize(parent_size);
-    unindexed.emplace_back(hash, z);
+    const auto path = loaded_paths.child_of(*last_parent, z->name());
+    hang(z, *last_parent, path.size());
+    unindexed.emplace_back(path_index::hash(path), z);
   } else {
     root = z;
     ++node_count;
     data_size += 1 + z->data_size;
     count_value(z->data_size);
   }
-  by_serial.push_back(z);
+  last_serial = z->serial;
+  // The rows of the built-in znodes do not count their children.
+  if (z->has(znode::has_children) || z->czxid == 0 || lists_leaves) by_serial.emplace_back(z->serial, z);
   if (z->has(znode::has_owner)) {
     if (const auto owner = z->expiry().owner; expires(owner)) {
       let_expire(z, owner);
@@ -100,29 +98,34 @@ void database::impl::take(const made_znode& made) {
 
 void database::impl::find_parent(std::uint64_t serial) {
   if (last_parent && last_parent->self->serial == serial) return;  // siblings often come in a row
-  const auto at = std::lower_bound(by_serial.begin(), by_serial.end(), serial,
-                                   [](const znode* loaded, std::uint64_t wanted) { return loaded->serial < wanted; });
-  if (at == by_serial.end() || (*at)->serial != serial) throw std::runtime_error("its parent is missing");
-  auto* z = *at;
+  const auto at = std::ranges::lower_bound(by_serial, serial, {}, [](const auto& listed) { return listed.first; });
+  if (at == by_serial.end() || at->first != serial) {
+    if (lists_leaves) throw std::runtime_error("its parent is missing");
+    list_leaves();
+    return find_parent(serial);
+  }
+  auto* z = at->second;
   last_parent = z->kids();
   if (!last_parent) {
     auto& kids = unexpected[z];
     if (!kids) kids = new children{.self = z, .pzxid = z->czxid};
     last_parent = kids;
   }
-  last_parent_path = z == root ? std::string{} : path_of(*z);
+}
+
+void database::impl::list_leaves() {
+  lists_leaves = true;
+  index_loaded();
+  by_serial.clear();
+  if (root) by_serial.emplace_back(root->serial, root);
+  index.for_each([this](znode* z) { by_serial.emplace_back(z->serial, z); });
+  std::ranges::sort(by_serial);
 }
 
 void database::impl::index_loaded() {
-  // All at once: the processor then looks up their pages side by side.
-  for (const auto& [hash, z] : unindexed) index.prefetch(hash);
-  const znode* second = nullptr;
-  for (const auto& [hash, z] : unindexed) {
-    if (index.has_twin(hash, *z)) second = z;
-    index.insert(hash, z);
-  }
-  unindexed.clear();
-  if (second) throw std::runtime_error("a second " + path_of(*second));
+  // All at once: the CPU then looks up their pages side by side.
+  for (const auto& [hash, z] : unindexed) index.prefetch_end(hash);
+  for (; !unindexed.empty(); unindexed.pop_back()) index.append(unindexed.back().first, unindexed.back().second);
 }
 
 void database::impl::load_session(session_id id, wire::StateSession::Reader r) {
@@ -158,7 +161,6 @@ void database::begin_loading() {
   d.clear();
   d.loading = true;
   d.index.reserve(d.expected);
-  d.by_serial.reserve(d.expected);
 }
 
 void database::load(table where, std::uint64_t key, std::string_view value) {
@@ -214,6 +216,7 @@ void database::loaded(zxid_t zxid) {
   if (!d.root) throw std::runtime_error("checkpoint: there is no root");
   if (!d.loaded_epochs.empty()) d.epochs = epochs_in_row(std::exchange(d.loaded_epochs, {}), zxid);
   d.index_loaded();
+  if (const auto* twin = d.index.arrange()) throw std::runtime_error("checkpoint: a second " + d.path_of(*twin));
   if (const auto id = d.acls.loaded(); id != 0)
     throw std::runtime_error("checkpoint: a znode has ACL " + std::to_string(id) + ", which is missing");
   for (auto& [id, s] : d.sessions)
@@ -224,16 +227,16 @@ void database::loaded(zxid_t zxid) {
     if (d.sessions.at(id).ephemerals.empty())
       throw std::runtime_error("checkpoint: the orphans of session " + std::to_string(id) + " are missing");
   for (const auto* z : d.unsummed) d.sum += d.sum_of(*z);
-  d.next_serial = std::max(d.loaded_next_serial, d.by_serial.back()->serial + 1);
+  d.next_serial = std::max(d.loaded_next_serial, d.last_serial + 1);
   d.saved_serial = d.next_serial;
   // Not `= {}`, which keeps the memory.
   std::vector<const znode*>().swap(d.unsummed);
-  std::vector<znode*>().swap(d.by_serial);
+  decltype(d.by_serial)().swap(d.by_serial);
   for (const auto& from : d.lent) d.memory.adopt(*from);
   d.lent.clear();
   for (auto [z, kids] : std::exchange(d.unexpected, {})) d.children_changed(*d.with_kids(z, kids));
   d.last_parent = nullptr;
-  d.last_parent_path = {};
+  d.loaded_paths = {};
   d.loading = false;
   d.find_quotas();
   zxid_ = zxid;

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <new>
 #include <stdexcept>
+#include <vector>
 
 namespace troupe::tree {
 
@@ -82,40 +83,65 @@ path_index::entry* path_index::find(std::uint64_t hash, std::string_view path) c
   return nullptr;
 }
 
-void path_index::prefetch_znode(std::uint64_t hash) const {
+const znode* path_index::prefetch_znode(std::uint64_t hash) const {
   constexpr std::size_t cache_line = 64;
   constexpr std::size_t lines = 4;
   const auto& home = shards_[shard_of(hash)];
-  if (home.count == 0) return;
+  if (home.count == 0) return nullptr;
   const auto tag = tag_of(hash);
   auto at = home.home(tag);
   while (home.entries[at] && home.entries[at] >> 48 != tag) at = home.after(at);
-  if (!home.entries[at]) return;
+  if (!home.entries[at]) return nullptr;
   for (std::size_t line = 0; line < lines; ++line) __builtin_prefetch(node_of(home.entries[at] + line * cache_line));
-  // g++ takes a function that only prefetches for one without an effect, and drops the calls.
-  asm volatile("");
+  return node_of(home.entries[at]);
+}
+
+path_index::entry path_index::entry_for(std::uint64_t hash, const znode* z) {
+  const auto address = reinterpret_cast<std::uint64_t>(z);
+  if (address & ~pointer_mask) throw std::logic_error("path_index: this machine's pointers have more than 48 bits");
+  return tag_of(hash) << 48 | address;
 }
 
 void path_index::insert(std::uint64_t hash, znode* z) {
-  const auto address = reinterpret_cast<std::uint64_t>(z);
-  if (address & ~pointer_mask) throw std::logic_error("path_index: this machine's pointers have more than 48 bits");
   auto& s = shards_[shard_of(hash)];
-  // At most four fifths full.
-  if ((s.count + 1) * std::uint64_t{5} > s.capacity * std::uint64_t{4}) s.resize(s.capacity + s.capacity / 4 + 2);
-  s.put(tag_of(hash) << 48 | address);
+  if (s.is_full()) s.resize(s.next_capacity());
+  s.put(entry_for(hash, z));
   ++s.count;
 }
 
-bool path_index::has_twin(std::uint64_t hash, const znode& z) const {
-  const auto& s = shards_[shard_of(hash)];
-  if (s.count == 0) return false;
-  const auto tag = tag_of(hash);
-  for (auto i = s.home(tag); s.entries[i]; i = s.after(i)) {
-    if (s.entries[i] >> 48 != tag) continue;
-    const auto* other = node_of(s.entries[i]);
-    if (other->parent == z.parent && other->name() == z.name()) return true;
+void path_index::relocate(std::uint64_t hash, const znode* from, znode* to) {
+  auto& s = shards_[shard_of(hash)];
+  auto at = s.home(tag_of(hash));
+  for (; node_of(s.entries[at]) != from; at = s.after(at))
+    if (!s.entries[at]) throw std::logic_error("path_index: a znode that has moved is missing");
+  relocate(&s.entries[at], to);
+}
+
+void path_index::append(std::uint64_t hash, znode* z) {
+  auto& s = shards_[shard_of(hash)];
+  if (s.is_full()) s.extend(s.next_capacity());
+  s.entries[s.count] = entry_for(hash, z);
+  ++s.count;
+}
+
+const znode* path_index::arrange() {
+  const znode* twin = nullptr;
+  std::vector<entry> appended;
+  for (auto& s : shards_) {
+    appended.assign(s.entries, s.entries + s.count);
+    // All of it, because reading a page that was never written would cost a second page fault.
+    std::fill_n(s.entries, s.capacity, entry{0});
+    for (const auto next : appended) {
+      auto at = s.home(next >> 48);
+      for (; s.entries[at]; at = s.after(at)) {
+        if (s.entries[at] >> 48 != next >> 48) continue;
+        const auto* other = node_of(s.entries[at]);
+        if (other->parent == node_of(next)->parent && other->name() == node_of(next)->name()) twin = other;
+      }
+      s.entries[at] = next;
+    }
   }
-  return false;
+  return twin;
 }
 
 void path_index::reserve(std::size_t znodes) {
@@ -145,6 +171,14 @@ void path_index::shard::put(entry e) {
   auto i = home(e >> 48);
   while (entries[i]) i = after(i);
   entries[i] = e;
+}
+
+void path_index::shard::extend(std::uint32_t wanted) {
+  auto* larger = static_cast<entry*>(std::realloc(entries, wanted * sizeof(entry)));
+  if (!larger) throw std::bad_alloc{};
+  std::fill(larger + capacity, larger + wanted, entry{0});
+  entries = larger;
+  capacity = wanted;
 }
 
 void path_index::shard::resize(std::uint32_t wanted) {

@@ -37,21 +37,30 @@ class path_index {
   entry* find(std::uint64_t hash, std::string_view path) const;
   /// `path`'s znode is not there yet.
   void insert(std::uint64_t hash, znode*);
-  /// Whether another znode of the same parent and name is there.
-  bool has_twin(std::uint64_t hash, const znode&) const;
+  /// Filling an empty index by `insert` would miss the CPU's caches for each znode. `append` only adds it to the end of its shard,
+  /// and `arrange` then builds one shard after the other. Nothing can be found in between.
+  void append(std::uint64_t hash, znode*);
+  void prefetch_end(std::uint64_t hash) const {
+    const auto& s = shards_[shard_of(hash)];
+    __builtin_prefetch(s.entries + s.count, 1);
+  }
+  /// Returns a znode that has the parent and the name of another one, or null.
+  const znode* arrange();
   /// What insert will touch is fetched meanwhile.
   void prefetch(std::uint64_t hash) const {
     const auto& s = shards_[shard_of(hash)];
     if (s.capacity != 0) __builtin_prefetch(&s.entries[s.home(tag_of(hash))], 1);
   }
-  /// The same for the beginning of the znode that `find` will look at first.
-  void prefetch_znode(std::uint64_t hash) const;
-  /// Room for about so many, so that few shards have to grow on the way there.
+  /// The same for the beginning of the znode that `find` will look at first. Returns that znode, or null.
+  const znode* prefetch_znode(std::uint64_t hash) const;
+  /// Before the first `append`: room for about so many, so that few shards have to grow on the way there.
   void reserve(std::size_t znodes);
   void erase(std::uint64_t hash, entry*);
   void clear();
   /// The znode of `e` has moved.
   static void relocate(entry* e, znode* to) { *e = (*e & ~pointer_mask) | reinterpret_cast<std::uint64_t>(to); }
+  /// The same without reading a znode.
+  void relocate(std::uint64_t hash, const znode* from, znode* to);
 
   template <class F>
   void for_each(F f) const {
@@ -67,11 +76,16 @@ class path_index {
     std::uint32_t capacity = 0, count = 0;
     std::uint32_t home(std::uint64_t tag) const { return static_cast<std::uint32_t>(tag * capacity >> 16); }
     std::uint32_t after(std::uint32_t i) const { return i + 1 == capacity ? 0 : i + 1; }
+    /// A shard is at most four fifths full.
+    bool is_full() const { return (count + 1) * std::uint64_t{5} > capacity * std::uint64_t{4}; }
+    std::uint32_t next_capacity() const { return capacity + capacity / 4 + 2; }
     void put(entry);
     void resize(std::uint32_t capacity);
+    void extend(std::uint32_t wanted);  ///< keeps the entries in their places
   };
   static std::uint64_t shard_of(std::uint64_t hash) { return hash >> (64 - shard_bits); }
   static std::uint64_t tag_of(std::uint64_t hash) { return hash >> 32 & 0xffff; }
+  static entry entry_for(std::uint64_t hash, const znode*);
 
   std::array<shard, std::size_t{1} << shard_bits> shards_{};
 };

@@ -98,6 +98,12 @@ void* slabs::take(std::size_t size) {
   }
   ++s->taken;
   if (s->full()) unlink(s);
+  if (const auto* next = open_[size_class]) {
+    // Holes lie anywhere in memory, and a slab that is used again has long left the cache.
+    constexpr std::size_t cache_line = 64;
+    const auto* slot = next->free ? static_cast<const char*>(next->free) : begin_of(next) + next->untouched;
+    for (std::size_t line = 0; line < 4; ++line) __builtin_prefetch(slot + line * cache_line, 1);
+  }
   return p;
 }
 
@@ -151,6 +157,12 @@ bool slabs::fits(const void* p, std::size_t size, std::size_t wanted) {
   if (is_small(size) != is_small(wanted)) return false;
   const auto room = is_small(size) ? slab_of(p)->slot_bytes : malloc_usable_size(const_cast<void*>(p));
   return wanted <= room && room <= wanted + wanted / 4 + 64;
+}
+
+void slabs::prefetch(const void* p) {
+  __builtin_prefetch(slab_of(p));
+  // g++ takes a function that only prefetches for one without an effect, and drops the calls.
+  asm volatile("");
 }
 
 void slabs::end(void* p, std::size_t size) {

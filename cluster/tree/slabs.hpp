@@ -38,6 +38,8 @@ class slabs {
   void give(void*, std::size_t size);
   /// Whether something that was taken for `size` bytes, or fitted since, can hold `wanted`, and not much more.
   static bool fits(const void*, std::size_t size, std::size_t wanted);
+  /// Fetches what `fits` and `give` will read into the CPU's cache.
+  static void prefetch(const void*);
   /// Only for what malloc gave: the rest ends with the object.
   static void end(void*, std::size_t size);
 

@@ -7,7 +7,9 @@
 
 namespace troupe::tree {
 
-std::uint64_t sum_of(const znode& z, std::uint64_t parent_serial, session_id owner, std::string_view acl) {
+// Inlined, the hashes overlap in the CPU, and that of `parts` has a constant length.
+[[gnu::flatten]] std::uint64_t sum_of(const znode& z, std::uint64_t parent_serial, session_id owner,
+                                      std::string_view acl) {
   const auto change = z.change();
   const std::array<std::uint64_t, 9> parts{
       z.serial < first_local_serial ? z.serial : 0,

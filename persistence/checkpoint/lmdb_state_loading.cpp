@@ -17,7 +17,8 @@ namespace {
 constexpr std::size_t share_from = std::size_t{8} << 20, most_threads = 4;
 /// What one thread makes at a time.
 constexpr std::size_t range_bytes = std::size_t{1} << 20, range_rows = 4096;
-constexpr std::size_t drop_resident_after = std::size_t{32} << 20;
+constexpr std::size_t drop_resident_after = std::size_t{12} << 20;  // of all threads together
+constexpr std::size_t max_ranges_ahead = 32;
 
 /// The next page of the file mostly has the next rows, from its end downwards, which no processor foresees.
 void fetch_page_ahead(std::string_view row) {
@@ -39,6 +40,7 @@ struct lmdb_state::serials {
 struct lmdb_state::znodes_read {
   tree::made_znodes made;
   state_sum sum;
+  std::size_t bytes = 0;
 };
 
 void lmdb_state::load_table(tree::database& into, tree::table t, state_sum& found) {
@@ -59,7 +61,8 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
   const auto c = txn->cursor(index_of(nodes));
   std::size_t taken = 0;
   for (bool any = c->at_or_after(wanted.first); any && c->key() <= wanted.last; any = c->next()) {
-    if (++taken > range_rows) {  // serials are not spread evenly: others may help with the rest
+    if (++taken > range_rows ||
+        out.bytes > 2 * range_bytes) {  // serials are not spread evenly: others may help with the rest
       const auto middle = c->key() + (wanted.last - c->key()) / 2;
       rest.push_back({c->key(), middle});
       if (middle < wanted.last) rest.push_back({middle + 1, wanted.last});
@@ -68,6 +71,7 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
     fetch_page_ahead(c->value());
     const auto bytes = verified(nodes, c->key(), c->value());
     out.sum.add(nodes, c->key(), c->value());
+    out.bytes += c->value().size();
     out.made.add(c->key(), bytes);
   }
   return out;
@@ -97,14 +101,18 @@ void lmdb_state::load_znodes(tree::database& into, state_sum& found, const progr
   std::vector<std::shared_ptr<tree::slabs>> memory;
   for (std::size_t i = 0; i < threads; ++i) memory.push_back(std::make_shared<tree::slabs>(threads > 1));
   std::vector<std::size_t> since_drop(threads);
-  made_in_order<serials, znodes_read> work(pieces, threads - 1, [&](std::size_t thread, const serials& wanted) {
+  const auto read_range = [&](std::size_t thread, const serials& wanted) {
     made_in_order<serials, znodes_read>::made out;
     out.result = read_znodes(wanted, memory[thread], out.rest);
     // While the tree grows, the pages that it came from need not count as well.
-    since_drop[thread] += range_bytes;
-    if (since_drop[thread] >= drop_resident_after) env_->drop_resident(), since_drop[thread] = 0;
+    since_drop[thread] += out.result.bytes;
+    if (since_drop[thread] >= drop_resident_after / threads) {
+      env_->drop_resident();
+      since_drop[thread] = 0;
+    }
     return out;
-  });
+  };
+  made_in_order<serials, znodes_read> work(pieces, threads - 1, read_range, max_ranges_ahead);
   work.use([&](znodes_read next) {
     found.count += next.sum.count;
     found.hash += next.sum.hash;
