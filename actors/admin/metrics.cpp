@@ -241,7 +241,7 @@ void add_dashboard_metrics(std::vector<metric>& table) {
       &stats::commits_received);
   add("diff_count", kind::counter, "Learners that this node has synchronized from the transaction log", &stats::diffs);
   add("snap_count", kind::counter, "Learners that this node has sent a checkpoint", &stats::snaps);
-  add("dbinittime", kind::summary, "Loading the checkpoint and opening the transaction log at the start (ms)",
+  add("dbinittime", kind::summary, "Loading the checkpoint and replaying the transaction log at the start (ms)",
       &stats::database_loads);
   add("follower_sync_time", kind::summary, "Time from the first message to a leader until the node serves (ms)",
       &stats::syncs);

@@ -35,6 +35,14 @@ TEST_CASE("a checkpoint begins after so many transactions, so many bytes of log,
   CHECK(s.begins(7, much));
 }
 
+TEST_CASE("the log that a start has replayed counts towards the next checkpoint") {
+  checkpoint_schedule s(limits);
+  s.replayed({.transactions = 4, .bytes = 4 * applied_bytes, .tree_bytes_before = much});
+  CHECK_FALSE(s.begins(6, much));
+  s.applied(applied(1));
+  CHECK(s.begins(6, much));
+}
+
 TEST_CASE("scattered changes wait until the log has grown by the tree, within the room and the configured distance") {
   constexpr std::uint64_t tree_bytes = 1'000 * applied_bytes;
   checkpoint_limits wide{.bytes = 50 * applied_bytes, .entries = 7};

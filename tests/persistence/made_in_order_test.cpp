@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <atomic>
 #include <stdexcept>
 #include <vector>
 
@@ -50,6 +52,21 @@ TEST_CASE("of several failures the first in order is told, behind what stands be
     CHECK_THROWS_WITH_AS(made.use([&](const std::vector<int>&) { ++used; }), "50", std::runtime_error);
     CHECK(used == 50);
   }
+}
+
+TEST_CASE("helpers run only a limited number of pieces ahead") {
+  std::atomic<int> begun = 0;
+  const auto make = [&](std::size_t, const range& r) {
+    ++begun;
+    return ten_of(r);
+  };
+  work made(std::vector<range>(100, range{0, 0}), 3, make, 2);
+  int used = 0;
+  made.use([&](const std::vector<int>&) {
+    const int allowed = std::min(++used + 2, 100);
+    while (begun < allowed) std::this_thread::yield();
+    CHECK(begun == allowed);
+  });
 }
 
 TEST_CASE("who uses what is made may end it") {

@@ -202,6 +202,20 @@ TEST_CASE("a checkpoint that cannot be right is refused with what is wrong") {
   CHECK_THROWS_AS(db.load({static_cast<table>(9), 1, "12345678"}), std::runtime_error);
 }
 
+TEST_CASE("a znode whose row does not tell of children can have some") {
+  auto s = small_store();
+  s.entries[{table::nodes, 20}] =
+      compact_row_of({.parent = 1, .name = "b", .data = "", .czxid = 1, .mzxid = 1, .pzxid = 1});
+  s.entries[{table::nodes, 21}] =
+      compact_row_of({.parent = 20, .name = "c", .data = "", .czxid = 1, .mzxid = 1, .pzxid = 1});
+  s.entries[{table::nodes, 22}] =
+      compact_row_of({.parent = 21, .name = "d", .data = "", .czxid = 1, .mzxid = 1, .pzxid = 1});
+  database db;
+  s.load_into(db);
+  REQUIRE(db.find("/b/c/d") != nullptr);
+  CHECK(db.descendants_of(*db.find("/b")) == 2);
+}
+
 TEST_CASE("rows lead to the same tree in any form, and made by others in parts") {
   model m;
   random_steps random(m, 9);

@@ -125,6 +125,27 @@ TEST_CASE_FIXTURE(three_machines, "silent client ports are an outage only if the
   CHECK_THROWS_AS(of_files({configured(1)}), unknown_state);
 }
 
+TEST_CASE_FIXTURE(three_machines,
+                  "nodes that read their data are starting, and no quorum is lost if they complete one") {
+  std::vector nodes{configured(1, 1), configured(2, 2), configured(3, 0)};
+  const auto count = [&](const std::string& id) {
+    return std::ranges::count(of_files(nodes).now.findings, id, &status::finding::id);
+  };
+  nodes[0].start_progress = "loading the checkpoint, 40% done";
+  CHECK(count("node-starting") == 1);
+  CHECK(count("no-quorum") == 1);
+  nodes[1].start_progress = nodes[0].start_progress;
+  CHECK(count("no-quorum") == 0);
+  const auto first = of_files(nodes).now.findings.at(0);
+  CHECK(first.summary == "node 1 is starting: it is loading the checkpoint, 40% done");
+  CHECK(first.only_needs_time());
+  serve(healthy(2));
+  nodes = {configured(1)};
+  nodes[0].start_progress = "loading the checkpoint";
+  CHECK(count("node-starting") == 1);
+  CHECK(count("node-down") == 0);
+}
+
 TEST_CASE_FIXTURE(three_machines, "a node that is down is not given the status of another ensemble") {
   auto foreign = healthy(2);
   foreign.name = "staging";

@@ -34,9 +34,9 @@ std::string role_row(const surveyed_ensemble& surveyed, const status::node_entry
   const auto pid = runs ? std::to_string(process->second) : "-";
   const auto role = view.role_of(node.id);
   const bool is_down = !node.report && view.is_down(node.id);
+  const bool is_stopped = is_down && !runs && node.process != status::process_state::starting;
   if (is_down || role == status::node_role::looking)
-    return fmt::format(role_row_format, name, address, pid, is_down && !runs ? "down" : "not-serving", "-", "-", "-",
-                       "-");
+    return fmt::format(role_row_format, name, address, pid, is_stopped ? "down" : "not-serving", "-", "-", "-", "-");
   if (!node.report) {
     const auto zxid = view.zxid_of(node.id);
     return fmt::format(role_row_format, name, address, pid, status::name_of(role), "-", zxid ? to_hex(*zxid) : "-", "-",
