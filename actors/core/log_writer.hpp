@@ -96,7 +96,8 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   std::int64_t checked_at_ = 0;                             ///< bytes that were appended when the space was looked at
   zxid_t checkpoint_;                                       ///< what is older is not needed
   zxid_t keep_after_ = std::numeric_limits<zxid_t>::max();  ///< but by a learner that has a former checkpoint
-  zxid_t backed_up_ = std::numeric_limits<zxid_t>::max();   ///< or by the backups
+  /// The backups need the log after this zxid. Until the backup actor has reported, they may need all of it.
+  zxid_t backed_up_ = settings_.retention.is_archived ? 0 : std::numeric_limits<zxid_t>::max();
   persistence::log_marks marks_;
 };
 

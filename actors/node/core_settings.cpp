@@ -168,7 +168,10 @@ broadcast_settings broadcast_settings_of(const node_config& c, zab::instance_id 
 log_writer_settings log_writer_settings_of(const node_config& c, zab::instance_id instance) {
   return {.data_dir = c.data_dir.string(),
           .instance = instance,
-          .retention = {.records = c.log_retain, .bytes = c.log_retain_bytes, .step = c.trim_step},
+          .retention = {.records = c.log_retain,
+                        .bytes = c.log_retain_bytes,
+                        .step = c.trim_step,
+                        .is_archived = c.backup.on()},
           .min_free_bytes = c.min_free_bytes,
           .chunk_bytes = c.chunk_bytes,
           .scrub_bytes = c.scrub_bytes};

@@ -11,10 +11,13 @@ log_marks::log_marks(log_retention r, const log_store& log)
       step_records_(static_cast<std::int64_t>(r.step)),
       step_bytes_(std::max<std::int64_t>(share_bytes_ / 64, 1)) {
   auto end = log.last_but(0, 0);
-  auto behind = log.last_but(r.records, r.bytes);
-  if (behind && behind != end) marks_.push_back({-retained_records_, -retained_bytes_, behind});
-  const auto beyond_share = r.share_bytes < r.bytes ? log.last_but(r.records, r.share_bytes) : 0;
-  if (beyond_share > behind && beyond_share != end) marks_.push_back({-retained_records_, -share_bytes_, beyond_share});
+  // Only the limit on bytes may trim what the backups lack. Counting bytes reads the log and delays the start, so it ends after
+  // the retained records. If those are within the limit, the bytes count from this start on.
+  const auto beyond_bytes = r.is_archived ? log.last_but(r.records, r.bytes) : 0;
+  if (beyond_bytes != end && beyond_bytes > log.last_but(r.records, SIZE_MAX))
+    marks_.push_back({-retained_records_, -retained_bytes_, beyond_bytes});
+  const auto unneeded = log.last_but(r.records, std::min(r.bytes, r.share_bytes));
+  if (unneeded != 0 && unneeded != end) marks_.push_back({-retained_records_, 0, unneeded});
   if (end) marks_.push_back({0, 0, end});
 }
 

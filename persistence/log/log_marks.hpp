@@ -16,6 +16,7 @@ struct log_retention {
   std::uint64_t step = 256;  ///< records: the log keeps at most so many more, or a 64th of the bytes
   /// The log's share of its volume. It lowers `bytes`, except for records that the backups still lack.
   std::uint64_t share_bytes = std::numeric_limits<std::uint64_t>::max();
+  bool is_archived = false;  ///< backups may hold records back
 };
 
 class log_marks {

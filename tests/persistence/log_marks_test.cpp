@@ -42,13 +42,21 @@ TEST_CASE("behind the checkpoint so many records stay, or so many bytes if those
 
 TEST_CASE("the share of the volume limits the log for lagging nodes, but not what the backups lack") {
   const log_retention retention{
-      .records = 1000, .bytes = 10 * record_bytes, .step = 1, .share_bytes = 4 * record_bytes};
+      .records = 1000, .bytes = 10 * record_bytes, .step = 1, .share_bytes = 4 * record_bytes, .is_archived = true};
   log_marks running(retention, memory_log{});
   append(running, 1, 20);
   for (auto marks : {running, log_marks(retention, left_over(20))}) {
     CHECK(marks.trim(at(20), false, at(1)) == at(10));
     CHECK(marks.trim(at(20), false, at(20)) == at(16));
   }
+}
+
+TEST_CASE("after a restart only the limit on bytes trims what the backups lack") {
+  log_marks marks({.records = 2, .bytes = 10 * record_bytes, .step = 1, .is_archived = true}, left_over(20));
+  CHECK(marks.trim(at(20), false, at(3)) == 0);
+  CHECK(log_marks(marks).trim(at(20), false, at(20)) == at(18));
+  append(marks, 21, 30);
+  CHECK(marks.trim(at(30), false, at(3)) == at(20));
 }
 
 TEST_CASE("nothing behind the checkpoint is trimmed, however much there is") {
