@@ -163,6 +163,8 @@ class database {
   /// Only the oldest changes whose checkpoint_cost() reaches `max_bytes`. If others remain, the delta is partial, and later ones may
   /// erase keys that no delta had.
   state_changes take_changes(std::size_t max_bytes, std::size_t page_bytes = 4096);
+  /// Makes take_changes() return the pending znodes in the order of their keys. This is too slow for a tree that serves.
+  void sort_changes();
   std::size_t delta_size() const;  ///< how many entries take_delta would yield now
   /// Restores entries of a checkpoint into a fresh database: nodes by ascending key, the other tables before, after or
   /// between; then `loaded`, which checks what only the whole can tell. Both throw std::runtime_error with what is

@@ -88,6 +88,23 @@ std::size_t database::delta_size() const {
          (d.next_serial != d.saved_serial ? 1 : 0) + (d.level != d.saved_level ? 1 : 0) + (d.epoch_began ? 1 : 0);
 }
 
+void database::sort_changes() {
+  auto& d = *impl_;
+  std::ranges::sort(d.removed);
+  // With copies of the keys, a comparison does not miss the CPU's cache.
+  std::vector<std::pair<std::uint64_t, znode*>> sorted;
+  sorted.reserve(d.dirty.size());
+  for (auto* z : d.dirty) sorted.emplace_back(std::uint64_t{z->serial}, z);
+  const auto by_key = [](const auto& a, const auto& b) { return a.first < b.first; };
+  std::sort(sorted.begin(), sorted.end(), by_key);
+  d.dirty.clear();
+  d.dirty_taken = 0;
+  for (const auto& [serial, z] : sorted) {
+    z->dirty = 0;
+    d.mark(z);
+  }
+}
+
 state_delta database::take_delta() { return take_changes().take_rows(); }
 
 state_changes database::take_changes() { return take_changes(SIZE_MAX); }

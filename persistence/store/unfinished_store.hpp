@@ -10,6 +10,7 @@ namespace troupe::persistence {
 /// The checkpoint is inconsistent in between, so the caller must discard it after a failure or a crash.
 inline void write_changes_in_steps(tree::database& from, state_store& to) {
   constexpr std::size_t step_cost_bytes = std::size_t{32} << 20;
+  from.sort_changes();  // Otherwise each step would copy pages all over the file.
   do {
     auto step = from.take_changes(step_cost_bytes).take_rows();
     step.partial = false;

@@ -9,6 +9,7 @@
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"
+#include "persistence/store/unfinished_store.hpp"
 
 namespace troupe::backup {
 
@@ -222,6 +223,7 @@ restore_plan ensemble_restore::restore_tree(const std::vector<std::filesystem::p
   if (!logs.empty() && (when.zxid || when.time_ms) && made.point.zxid == all_.end_of(base_) &&
       when.zxid != made.point.zxid) {
     const auto continued = continue_from_logs(env_, logs, base_, when, *made.restored);
+    if (copy != nullptr) persistence::write_changes_in_steps(made.restored->tree(), *copy);
     made.point = point_of(*made.restored);
     made.point.continued_from = continued.source;
     const bool is_complete = continued.passes_moment || when.zxid == made.point.zxid;
