@@ -77,13 +77,12 @@ struct container_reader::decompressor {
   }
   /// So many bytes, or what is left of the file.
   std::string take(std::size_t size) {
-    while (ready.size() - at < size && refill()) {
-    }
-    auto out = ready.substr(at, size);
-    at += out.size();
-    if (at > piece.size()) {
-      ready.erase(0, at);
-      at = 0;
+    std::string out;
+    out.reserve(std::min(size, 16 * piece.size()));  // The size may be corrupted.
+    while (out.size() < size && (!ready.empty() || refill())) {
+      const auto some = ready.substr(0, size - out.size());
+      out.append(some);
+      ready.remove_prefix(some.size());
     }
     return out;
   }
@@ -99,15 +98,15 @@ struct container_reader::decompressor {
     check(left, "the compressed data is corrupted");
     whole = left == 0;
     flushing = to.pos == to.size;
-    ready.append(piece, 0, to.pos);
+    ready = {piece.data(), to.pos};
     return to.pos != 0 || in.pos != before;
   }
 
   std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> stream{ZSTD_createDCtx(), &ZSTD_freeDCtx};
   std::function<std::string_view()> more;
   ZSTD_inBuffer in{nullptr, 0, 0};
-  std::string piece, ready;
-  std::size_t at = 0;
+  std::string piece;
+  std::string_view ready;  ///< the rest of `piece`
   bool whole = false, flushing = false, begun = false;
 };
 

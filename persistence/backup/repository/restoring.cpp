@@ -1,10 +1,12 @@
 #include "persistence/backup/repository/restoring.hpp"
 
 #include <algorithm>
+#include <future>
 #include <stdexcept>
 #include <utility>
 
 #include "base/hand_over.hpp"
+#include "cluster/tree/look_ahead.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/log_junction.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
@@ -27,6 +29,30 @@ bool reaches(const contents& all, const manifest& m, const moment& when) {
 bool is_later(const log_record& r, const moment& when) {
   if (when.zxid) return r.zxid > *when.zxid;
   return when.time_ms && time_of(r) > *when.time_ms;
+}
+
+bool is_worth_threads(const store& from, const manifest& base) {
+  constexpr std::uint64_t min_bytes = std::uint64_t{4} << 20;
+  return base.bytes >= min_bytes && !from.gentle();
+}
+
+/// A wrong checksum takes precedence over the errors of `read`, because it explains them.
+void read_verified(const store& from, const manifest& base, const std::function<void(container_reader&)>& read,
+                   const progress& told) {
+  const auto file = from.open(base);
+  const auto check = [&] { file.check_sum(base, no_progress); };
+  if (!is_worth_threads(from, base)) {
+    check();
+    return file.read(read, told);
+  }
+  auto checked = std::async(check);
+  try {
+    file.read(read, told);
+  } catch (...) {
+    checked.get();
+    throw;
+  }
+  checked.get();
 }
 
 using unpacked = std::pair<part, shared_bytes>;
@@ -60,7 +86,9 @@ class restoration {
 
   /// Unpacking, the tree and the copy keep a thread each busy, if there is much.
   void read_base(container_reader& parts, const manifest& m, persistence::state_store* copy) {
-    const bool much = m.bytes >= much_bytes && !from_.gentle();
+    const bool much = is_worth_threads(from_, m);
+    // A scheduled restore test must grow in steps, because it checks the free memory between them.
+    if (much) to_.tree().expect(std::min<std::uint64_t>(m.rows, m.bytes));
     const auto unpack = [&](const std::function<void(unpacked)>& give) {
       while (auto next = parts.next()) give({next->first, shared_bytes::take(std::move(next->second))});
     };
@@ -87,7 +115,6 @@ class restoration {
   bool done() const { return done_; }
 
  private:
-  static constexpr std::uint64_t much_bytes = std::uint64_t{4} << 20;
   static constexpr std::size_t records_in_a_step = 100;
 
   void add_base(const unpacked& next, zxid_t checkpoint) {
@@ -110,15 +137,18 @@ class restoration {
   }
   void add_records(std::string_view records) {
     if (done_ && !when_.time_ms) return;
-    for_each_record(records, [&](const log_record& r) {
+    log_records batch;
+    for_each_record(records, [&](log_record r) { batch.push_back(std::move(r)); });
+    for (const auto& r : batch) {
+      tree::look_ahead(to_.tree(), batch, r, [](const log_record& next) { return tree::likely_path(next.payload); });
       if (junction_) junction_->add(r);
-      if (r.zxid <= to_.tree().zxid() || r.zxid > last_listed_) return;
+      if (r.zxid <= to_.tree().zxid() || r.zxid > last_listed_) continue;
       done_ = done_ || is_later(r, when_);
       if (done_) limit_.add_left_out(r);
       if (!done_) to_.apply(r);
       compare_digest();
       if (++records_ % records_in_a_step == 0) from_.step_done();
-    });
+    }
   }
 
   const store& from_;
@@ -228,12 +258,9 @@ std::unique_ptr<replay> restore(const store& from, const contents& all, const ma
   // A list of the store tells no sizes.
   constexpr std::uint64_t bytes_of_a_piece = 256 << 10;
   const auto all_bytes = m.bytes + log.size() * bytes_of_a_piece;
-  {
-    const auto base = from.open(m);
-    base.check_sum(m, no_progress);
-    base.read([&](container_reader& parts) { to.read_base(parts, m, copy); },
-              [&](std::uint64_t done, std::uint64_t) { told(done, all_bytes); });
-  }
+  read_verified(
+      from, m, [&](container_reader& parts) { to.read_base(parts, m, copy); },
+      [&](std::uint64_t done, std::uint64_t) { told(done, all_bytes); });
   from.read_ahead(log);
   auto bytes_done = m.bytes;
   for (const auto& piece : log) {
