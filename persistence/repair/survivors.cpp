@@ -45,7 +45,8 @@ struct survivors::opened {
   std::shared_ptr<void> lock;
   std::unique_ptr<lmdb_log> log;
   std::unique_ptr<lmdb_state> state;
-  log_records journal;  ///< behind what `log` has
+  std::unique_ptr<tree::database> tree;  ///< of `state`; at most one directory has it
+  log_records journal;                   ///< behind what `log` has
 
   std::optional<shared_bytes> find(zxid_t) const;
   void add_logged_epochs(survivor&, zxid_t committed) const;
@@ -112,14 +113,15 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
   about.owner = "an unknown node";
   const auto files = read_directory(directory, on);
   attempt([&] { about.owner = files.owner_text(); });
+  release_tree();
   attempt([&] {
     auto state = std::make_unique<lmdb_state>(directory / "state", readers_map_size, on);
-    about.epochs = state->load(told)->epochs();
+    from.tree = state->load(told);
+    about.epochs = from.tree->epochs();
     about.has_checkpoint = true;
     about.checkpoint = state->zxid();
     from.state = std::move(state);
   });
-  release_free_memory();
   attempt([&] {
     const lmdb_log_settings settings{
         .directory = directory / "log", .map_size_bytes = readers_map_size, .journaled = true, .mendable = true};
@@ -211,7 +213,9 @@ survivors::result survivors::rebuild(const progress& told) const {
     out.notes.push_back("the checkpoint of " + best.directory.string() + (from.state ? " is older" : " is corrupt") +
                         ": taken from another directory");
   while (opened_[out.base].get() != base) ++out.base;
-  out.tree = base->state->load(part_of(told, 0, 2));
+  out.tree = std::move(opened_[out.base]->tree);
+  release_tree();
+  if (!out.tree) out.tree = base->state->load(part_of(told, 0, 2));
   const auto applied = part_of(told, 1, 2);
 
   std::vector<tree::applied_change> changes;
@@ -265,6 +269,11 @@ void survivors::write(result& rebuilt, state_store& into, const progress& told) 
     for (std::uint32_t index = 0; !into.install_chunk(base.read_chunk(index, piece_bytes)); ++index)
       told(index * piece_bytes, base.size_bytes());
   write_changes_in_steps(*rebuilt.tree, into);
+}
+
+void survivors::release_tree() const {
+  for (const auto& one : opened_) one->tree.reset();
+  release_free_memory();
 }
 
 void survivors::unlock() {

@@ -58,6 +58,8 @@ class survivors {
   result rebuild(const progress& = no_progress) const;
   /// Writes that tree to `into`, which is empty. A result can be written only once.
   void write(result&, state_store& into, const progress& = no_progress) const;
+  /// Frees the tree of the last checkpoint that was checked, which `rebuild` would use instead of loading it again.
+  void release_tree() const;
   /// Allows the directories to be replaced. Their open files stay readable.
   void unlock();
 

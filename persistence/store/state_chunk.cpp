@@ -49,7 +49,15 @@ std::optional<level_t> level_in(const stored_entry& entry) {
 }
 
 shared_bytes build_chunk(std::span<const stored_entry> entries) {
-  capnp::MallocMessageBuilder message;
+  // The message is built in place as one segment, after a word for the segment table. So each row is copied once.
+  constexpr auto word_bytes = sizeof(capnp::word);
+  std::size_t words = 3 + capnp::sizeInWords<wire::StateChunk>();  // with the root pointer and the tag of the list
+  for (const auto& e : entries)
+    words += capnp::sizeInWords<wire::StateEntry>() + (e.stored.size() + word_bytes - 1) / word_bytes;
+  auto buffer = std::make_shared<std::vector<std::uint64_t>>(words);
+  const std::uint32_t segment_table[2] = {0, static_cast<std::uint32_t>(words - 1)};
+  std::memcpy(buffer->data(), segment_table, sizeof segment_table);
+  capnp::FlatMessageBuilder message(kj::arrayPtr(reinterpret_cast<capnp::word*>(buffer->data() + 1), words - 1));
   auto list = message.initRoot<wire::StateChunk>().initEntries(static_cast<unsigned>(entries.size()));
   for (unsigned i = 0; i < entries.size(); ++i) {
     auto& e = entries[i];
@@ -57,10 +65,8 @@ shared_bytes build_chunk(std::span<const stored_entry> entries) {
     list[i].setKey(e.key);
     list[i].setValue({reinterpret_cast<const kj::byte*>(e.stored.data()), e.stored.size()});
   }
-  auto words = std::make_shared<kj::Array<capnp::word>>(capnp::messageToFlatArray(message));
-  auto bytes = words->asBytes();
-  auto* data = reinterpret_cast<const char*>(bytes.begin());
-  return {std::move(words), data, bytes.size()};
+  const auto* data = reinterpret_cast<const char*>(buffer->data());
+  return {std::move(buffer), data, words * word_bytes};
 }
 
 void for_each_entry(const shared_bytes& chunk, const std::function<void(const stored_entry&)>& f) {

@@ -159,6 +159,7 @@ void recovery::read_repository(const progress& told) try {
   archive_.parent = parent_in_repository(env_, base);
   archive_.taken_by = base.source;
   const auto start = choose_base(all, {}, {});
+  survivors_->release_tree();
   const auto restored = restore(from, all, start, {.allow_gap = true}, nullptr, told);
   describe_tree(archive_, restored->tree(), restored->time_ms() != 0 ? restored->time_ms() : base.checkpoint_ms);
   archive_.rows = [&from, all, start, of_data = rebuilt_](persistence::state_store& to, const progress& written) {
