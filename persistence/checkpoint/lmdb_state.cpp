@@ -23,6 +23,9 @@ constexpr std::uint64_t key_checkpoint = 0;
 constexpr std::size_t state_reopen_after = std::size_t{16} << 20;
 constexpr std::size_t state_reopen_after_rows = 40'000;
 
+/// A scan returns the resident pages of the map after this many bytes.
+constexpr std::size_t max_mapped_bytes = std::size_t{8} << 20;
+
 /// Of each table that has rows.
 std::array<std::optional<std::uint64_t>, table_count> last_keys(table_txn& txn) {
   std::array<std::optional<std::uint64_t>, table_count> out;
@@ -333,12 +336,17 @@ zxid_t lmdb_state::for_each_row(const std::function<void(const stored_entry&)>& 
       auto txn = env_->begin(table_txn::mode::read);
       read_checkpoint(*txn);
       state_sum found;
+      std::size_t mapped_bytes = 0;
       for (auto t : table_order) {
         auto c = txn->cursor(index_of(t));
         for (bool any = c->first(); any; any = c->next()) {
           verified(t, c->key(), c->value());
           found.add(t, c->key(), c->value());
           f({t, c->key(), c->value()});
+          mapped_bytes += c->value().size();
+          if (mapped_bytes < max_mapped_bytes) continue;
+          env_->drop_resident();
+          mapped_bytes = 0;
         }
       }
       require_sum(found);

@@ -114,6 +114,7 @@ bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f
     if (!first && !follows(last, zxid))
       rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
     if (!f({zxid, shared_bytes::copy_of(verified_payload(*env_, zxid, c.value()))})) break;
+    note_touched(*env_, *touched_, c.value().size());
     last = zxid;
   }
   return true;

@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view container_magic = "TROUPE-BACKUP 1\n";
 /// More of it makes a checkpoint hardly smaller, and takes twice the time.
 constexpr int compression_level = 1;
+constexpr int fastest_compression_level = -50;
 constexpr std::size_t part_header_bytes = 5, record_header_bytes = 12;
 /// Parts are of a megabyte at most, or as long as one value with what stands around it.
 constexpr std::size_t longest_part = std::size_t{256} << 20;
@@ -25,9 +26,10 @@ void check(std::size_t code, const char* doing) {
 }  // namespace
 
 struct container_writer::compressor {
-  explicit compressor(std::function<void(std::string_view)> o) : out(std::move(o)), piece(ZSTD_CStreamOutSize(), '\0') {
+  compressor(std::function<void(std::string_view)> o, int level)
+      : out(std::move(o)), piece(ZSTD_CStreamOutSize(), '\0') {
     if (!stream) throw std::bad_alloc();
-    check(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_compressionLevel, compression_level), "zstd");
+    check(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_compressionLevel, level), "zstd");
     check(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_checksumFlag, 1), "zstd");
   }
   void take(std::string_view bytes, ZSTD_EndDirective directive) {
@@ -46,8 +48,9 @@ struct container_writer::compressor {
   std::string piece;
 };
 
-container_writer::container_writer(std::function<void(std::string_view)> out)
-    : compressor_(std::make_unique<compressor>(std::move(out))) {
+container_writer::container_writer(std::function<void(std::string_view)> out, compression how)
+    : compressor_(std::make_unique<compressor>(
+          std::move(out), how == compression::fastest ? fastest_compression_level : compression_level)) {
   compressor_->take(container_magic, ZSTD_e_continue);
 }
 

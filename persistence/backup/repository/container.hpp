@@ -21,10 +21,12 @@ namespace troupe::backup {
 
 enum class part : std::uint8_t { end = 0, rows = 1, records = 2 };
 
+enum class compression : std::uint8_t { normal, fastest };
+
 class container_writer {
  public:
   /// `out` takes the file, piece by piece.
-  explicit container_writer(std::function<void(std::string_view)> out);
+  explicit container_writer(std::function<void(std::string_view)> out, compression = compression::normal);
   ~container_writer();
   void add(part, std::string_view bytes);
   /// Compresses what was added now, instead of much of it at once later.

@@ -230,6 +230,7 @@ class store::making {
   making(const making&) = delete;
   making& operator=(const making&) = delete;
 
+  const fs::path& name() const { return name_; }
   container_writer& parts() { return parts_; }
   /// Compressed at once, so that no step is longer than another.
   void add_in_a_step(part what, std::string_view bytes) {
@@ -353,9 +354,14 @@ store::prepared_base store::prepare_base(const node_files& node, zxid_t committe
   target_->remove_unfinished();
   auto file = std::make_shared<making>(
       *this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
-  auto m = read_node(node, committed, now_ms, file->parts(), [&](std::uint64_t done, std::uint64_t total) {
+  std::pair<std::uint64_t, std::uint64_t> reached{0, 1};
+  const auto report = [&] { told(reached.first, reached.second); };
+  // The spool is not paced, because the node cannot reuse the pages of its log meanwhile.
+  log_spool log(file->name().string() + "-log", secret_, report);
+  auto m = read_node(node, committed, now_ms, file->parts(), log, [&](std::uint64_t done, std::uint64_t total) {
     step_done();
-    told(done, total);
+    reached = {done, total};
+    report();
   });
   file->finish();
   m.name.insert(0, series_prefix(series));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/hand_over.hpp"
@@ -59,16 +60,18 @@ all_rows read_rows(persistence::lmdb_state& state, std::size_t bytes_each, const
   return all;
 }
 
-/// The log behind the checkpoint, in parts.
-std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxid_t committed, manifest& m) {
+/// Spools the log after the checkpoint, and returns its size.
+std::uint64_t read_log(const node_files& node, zxid_t checkpoint, zxid_t committed, log_spool& to, manifest& m) {
   m.checkpoint = m.last = checkpoint;
   node_log log(node);
-  std::vector<std::string> parts;
+  std::string records;
+  std::uint64_t bytes = 0;
   std::optional<log_record> newest;
   const bool there = log.read(checkpoint, committed, [&](const log_record& r) {
     if (m.checkpoint_ms == 0) m.checkpoint_ms = time_of(r);  // it was reached by then
-    if (parts.empty() || parts.back().size() >= part_bytes(node)) parts.emplace_back();
-    append_record(parts.back(), r);
+    append_record(records, r);
+    if (records.size() >= part_bytes(node)) to.add(std::exchange(records, {}));
+    bytes += persistence::stored_bytes(r);
     m.last = r.zxid;
     ++m.records;
     if (const auto id = zab::epoch_id_of(r); id != 0) m.epochs.append(r.zxid, id);
@@ -81,14 +84,15 @@ std::vector<std::string> read_log(const node_files& node, zxid_t checkpoint, zxi
   if (newest) m.last_ms = time_of(*newest);
   m.epoch = log.epoch();
   m.history = log.lineage_at(m.last).history;
-  return parts;
+  if (!records.empty()) to.add(std::move(records));
+  return bytes;
 }
 
 /// The log stands behind the rows, but is read as soon as the checkpoint is known: a busy node has trimmed it by the last row.
-void copy_data(const node_files& node, zxid_t committed, container_writer& to, manifest& m,
+void copy_data(const node_files& node, zxid_t committed, container_writer& to, log_spool& log, manifest& m,
                const persistence::progress& told) {
   persistence::lmdb_state state(node.data / "state", map_size, *node.on);
-  const std::uint64_t expected = state.size_bytes();
+  std::uint64_t expected = state.size_bytes();
   std::uint64_t done = 0;
   const auto add = [&](part what, std::string_view bytes) {
     to.add(what, bytes);
@@ -96,10 +100,9 @@ void copy_data(const node_files& node, zxid_t committed, container_writer& to, m
     done += bytes.size();
     told(std::min(done, expected), expected);
   };
-  std::optional<std::vector<std::string>> log;
+  bool has_log = false;
   const auto begin = [&](zxid_t checkpoint) {
-    if (log) return;
-    log = read_log(node, checkpoint, committed, m);
+    if (!std::exchange(has_log, true)) expected += read_log(node, checkpoint, committed, log, m);
   };
   all_rows all;
   persistence::hand_over<rows_part>(
@@ -115,7 +118,7 @@ void copy_data(const node_files& node, zxid_t committed, container_writer& to, m
   begin(state.zxid());
   for (const auto& of_log : m.epochs.spans()) all.epochs.append(of_log);
   m.epochs = std::move(all.epochs);
-  for (const auto& records : *log) add(part::records, records);
+  log.drain([&](std::string_view records) { add(part::records, records); });
 }
 
 std::string ensemble_in(const persistence::directory_state& files) {
@@ -129,7 +132,7 @@ std::string ensemble_name_of(const node_files& node) {
   return ensemble_in(persistence::read_directory(node.data, *node.on));
 }
 
-manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to,
+manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to, log_spool& log,
                    const persistence::progress& told) {
   const auto& data = node.data;
   const auto files = persistence::read_directory(data, *node.on);
@@ -140,7 +143,7 @@ manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms
   m.ensemble = ensemble_in(files);
   m.timeline = files.mark->text();
   m.taken_ms = now_ms;
-  copy_data(node, committed, to, m, told);
+  copy_data(node, committed, to, log, m, told);
   if (m.history.id == 0) m.instance = files.instance->value_or(0);
   if (m.last == 0)
     throw storage_error(data.string() + ": there is nothing to back up: no transaction was ever written");

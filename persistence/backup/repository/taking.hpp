@@ -8,6 +8,7 @@
 
 #include "base/progress.hpp"
 #include "persistence/backup/repository/container.hpp"
+#include "persistence/backup/repository/log_spool.hpp"
 #include "persistence/backup/repository/manifest.hpp"
 #include "persistence/backup/repository/node_log.hpp"
 
@@ -18,7 +19,7 @@ std::string ensemble_name_of(const node_files&);
 
 /// Writes the checkpoint and the log behind it up to `committed`, and says what they are. Of the manifest the file's size and
 /// checksum are left to the caller. Throws persistence::storage_error.
-manifest read_node(const node_files&, zxid_t committed, std::int64_t now_ms, container_writer&,
+manifest read_node(const node_files&, zxid_t committed, std::int64_t now_ms, container_writer&, log_spool&,
                    const persistence::progress&);
 
 }  // namespace troupe::backup

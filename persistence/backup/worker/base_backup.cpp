@@ -34,6 +34,7 @@ bool base_backup::step(task_host& host) {
 void base_backup::copy(task_host& host) {
   result_.begun_ms = host.now_ms();
   const auto check_space = [&](std::uint64_t, std::uint64_t) { require_disk_space(host, 0, "a backup"); };
+  check_space(0, 0);  // The first check of a step opens the transaction log, which must not be open twice.
   prepared_ = host.repository().prepare_base(request_.node, request_.committed, result_.begun_ms, check_space,
                                              request_.admitted.series);
 }
