@@ -47,6 +47,8 @@ class environment {
   virtual std::optional<std::string> listed_fingerprint() const { return std::nullopt; }
   /// The commit point, for the next start. In one node, always the same actor calls this.
   virtual void note_commit_point(zxid_t) const {}
+  /// Returns true once for each checkpoint that a backup has asked for.
+  virtual bool take_checkpoint_request() const { return false; }
   /// An empty file that is gone when it is closed.
   virtual std::unique_ptr<persistence::file> scratch_file() const {
     return std::make_unique<persistence::memory_file>();

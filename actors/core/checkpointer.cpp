@@ -71,6 +71,9 @@ caf::behavior checkpointer::make_behavior() {
         to_.broadcast.send(msg::checkpointer_alive{});
         compact_if_due();
         if (lacks_space_) write_waiting();
+        // As on a low disk, the commit actor begins a checkpoint at once if that fits.
+        if (readers_.empty() && !lacks_space_ && env_.take_checkpoint_request())
+          to_.commit.send(msg::space{true, env_.free_bytes()});
         const auto now = env_.monotonic_us();
         if (installing_ || settings_.scrub_bytes == 0 || now - scrubbed_us_ < 1'000'000) return;
         scrubbed_us_ = now;

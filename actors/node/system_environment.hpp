@@ -7,6 +7,7 @@
 #include "actors/environment.hpp"
 #include "base/resident_memory.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
+#include "persistence/directory/checkpoint_request.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -41,6 +42,7 @@ class system_environment final : public environment {
     std::filesystem::remove(name);
     return opened;
   }
+  bool take_checkpoint_request() const override { return persistence::remove_checkpoint_request(data_dir_); }
   std::uint64_t resident_bytes() const override { return resident_memory_bytes(); }
   void release_memory() const override { release_free_memory(); }
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }

@@ -5,6 +5,7 @@
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/base_names.hpp"
+#include "persistence/backup/repository/fresh_checkpoint.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -52,6 +53,20 @@ void check_repeated_backup(store& repository, const contents& all, const std::st
   } catch (const unreadable_file&) {
     if (repository.has(same->file_name())) throw;  // Otherwise it was pruned since the listing.
   }
+}
+
+/// The node was admitted to the repository before this wait, so it must still have the same history afterwards.
+void shorten_log(const node_files& node, zxid_t committed, const progress& told) {
+  std::optional<lineage> before;
+  await_fresh_checkpoint(node, [&] {
+    if (!before) before = node_log(node).lineage_at(committed);
+    told(0, 1);
+  });
+  if (!before) return;
+  const node_log log(node);
+  const auto after = log.lineage_at(committed);
+  if (log.is_replaced() || after.mark != before->mark || after.history.id != before->history.id)
+    throw node_lags(node.data.string() + ": the data was replaced during the backup; run the command again");
 }
 
 [[noreturn]] void refuse_leased(const foreign_lease& lease) {
@@ -154,6 +169,7 @@ void manual_backup::wait_for_change(const foreign_lease& lease) {
 }
 
 manifest manual_backup::execute(const progress& told) {
+  shorten_log(request_.node, plan_.committed, told);
   const auto name = series_prefix(listing_.series) + name_of(node_log(request_.node).epoch(), plan_.committed);
   check_repeated_backup(store_, listing_, name, told);
   auto base = store_.prepare_base(request_.node, plan_.committed, env_.now_ms(), told, listing_.series);

@@ -2,6 +2,7 @@
 
 #include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/repository/fresh_checkpoint.hpp"
 
 namespace troupe::backup {
 
@@ -9,6 +10,7 @@ bool base_backup::step(task_host& host) {
   auto& repository = host.repository();
   require_repository_id(repository, request_.repository_id);
   if (phase_ == phase::copy) {
+    await_fresh_checkpoint(request_.node, [&] { repository.step_done(); });
     if (node_log(request_.node).is_replaced()) return true;
     copy(host);
     phase_ = phase::upload;
