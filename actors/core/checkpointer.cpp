@@ -64,8 +64,7 @@ caf::behavior checkpointer::make_behavior() {
       },
       [this](boxed<msg::install>& m) {
         installing_ = !m->what.chunk.last;
-        auto done = install(m->what.chunk);
-        to_.broadcast.send(std::move(done));
+        install(m->what.chunk);
       },
       [this](boxed<msg::tick>&) {
         to_.broadcast.send(msg::checkpointer_alive{});
@@ -87,15 +86,23 @@ caf::behavior checkpointer::make_behavior() {
       });
 }
 
-msg::installed checkpointer::install(const zab::snap_chunk& chunk) {
-  msg::installed done{chunk.index, chunk.last, chunk.zxid, nullptr};
-  if (!state_->install_chunk(chunk)) return done;
+void checkpointer::install(const zab::snap_chunk& chunk) {
+  const auto acknowledge = [&](std::unique_ptr<tree::database> loaded) {
+    to_.broadcast.send(msg::installed{chunk.index, chunk.last, chunk.zxid, std::move(loaded)});
+  };
+  // The next chunk travels while this one is written, unless two would take much memory. Only the last acknowledgement promises
+  // durability, and a failed write stops the node.
+  const bool overlaps = !chunk.last && chunk.chunk.size() <= 2 * settings_.chunk_bytes;
+  if (overlaps) acknowledge(nullptr);
+  if (!state_->install_chunk(chunk)) {
+    if (!overlaps) acknowledge(nullptr);
+    return;
+  }
   waiting_.reset();  // These changes belong to the old tree.
   next_part_.reset();
   set_lacks_space(false);
   env_.release_memory();  // The new tree cannot reuse the free pages of the old one.
-  done.database = state_->load();
-  return done;
+  acknowledge(state_->load());
 }
 
 void checkpointer::write_waiting() {

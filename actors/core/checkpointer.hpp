@@ -39,7 +39,7 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   caf::behavior make_behavior() override;
 
  private:
-  msg::installed install(const zab::snap_chunk&);
+  void install(const zab::snap_chunk&);
   void write_waiting();
   tree::state_delta take_part();
   bool make_room_for(const tree::state_delta&);

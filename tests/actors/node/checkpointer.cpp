@@ -249,7 +249,9 @@ TEST_CASE("what an install holds that was given up is released when the node ser
   checkpointer_fixture f;
   f.install(0);
   f.role(commit::role::following);
-  f.tell(msg::install{{f.chunks[1]}});
+  auto next = f.chunks[1];
+  next.last = true;  // Other chunks are acknowledged before they are written.
+  f.tell(msg::install{{next}});
   bool refused = false;  // it is not the next one any more
   f.self->receive(unbox([&](boxed<msg::installed>&) {}, [&](boxed<msg::fatal>&) { refused = true; }));
   CHECK(refused);
