@@ -30,6 +30,7 @@ struct LearnerReport {
   id @0 :UInt8;
   sync @1 :UInt8;
   logged @2 :Int64;
+  copiedPercent @3 :UInt8;
 }
 
 struct ForgetfulVoter {

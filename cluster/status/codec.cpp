@@ -188,6 +188,7 @@ void write_replication(wire::NodeReport::Builder to, const node_report& from) {
     learners[i].setId(from.learners[i].id);
     learners[i].setSync(number_of(from.learners[i].sync));
     learners[i].setLogged(from.learners[i].logged);
+    learners[i].setCopiedPercent(from.learners[i].copied_percent);
   }
   to.setLearnersComparedTo(from.learners_compared_to);
   to.setMembersFileDiffers(from.members_file_differs);
@@ -205,7 +206,8 @@ void read_replication(wire::NodeReport::Reader from, node_report& to) {
   to.repairing = from.getRepairing();
   if (from.hasWaiting()) to.waiting = read(from.getWaiting());
   for (const auto one : limited(from.getLearners()))
-    to.learners.push_back({one.getId(), read_enum(one.getSync(), sync_state::lagging), read_amount(one.getLogged())});
+    to.learners.push_back({one.getId(), read_enum(one.getSync(), sync_state::lagging), read_amount(one.getLogged()),
+                           one.getCopiedPercent()});
   to.learners_compared_to = read_amount(from.getLearnersComparedTo());
   to.members_file_differs = from.getMembersFileDiffers();
   to.listed_members = read(from.getListedMembers());

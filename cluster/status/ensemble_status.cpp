@@ -105,6 +105,15 @@ std::optional<std::int64_t> ensemble_view::lag_of(node_id id) const {
   return end - row->logged;
 }
 
+std::string ensemble_view::join_progress_of(node_id id) const {
+  const auto* row = learner_row(*this, id);
+  if (row == nullptr) return {};
+  if (row->sync == sync_state::copying)
+    return row->copied_percent == 0 ? "" : std::to_string(row->copied_percent) + " % copied";
+  const auto lag = lag_of(id).value_or(0);
+  return lag == 0 ? "" : "transactions left: " + std::to_string(lag);
+}
+
 std::vector<node_id> ensemble_view::voters_in_sync() const {
   std::vector<node_id> ids;
   for (const auto& node : nodes)

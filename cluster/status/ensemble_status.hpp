@@ -53,6 +53,8 @@ struct ensemble_view {
   std::optional<zxid_t> zxid_of(node_id) const;
   /// How many transactions the node's log lacks. Nothing: unknown, or its log ends in an earlier epoch.
   std::optional<std::int64_t> lag_of(node_id) const;
+  /// How far a node is that copies or catches up. Empty if that is unknown.
+  std::string join_progress_of(node_id) const;
   /// The voters that are known to serve and to be in sync.
   std::vector<node_id> voters_in_sync() const;
   /// A leader serves, as far as this view shows.

@@ -59,6 +59,7 @@ struct learner_report {
   node_id id = 0;
   sync_state sync = sync_state::unknown;
   zxid_t logged = 0;
+  std::uint8_t copied_percent = 0;  ///< of the checkpoint; 0: unknown
 };
 
 struct forgetful_voter {

@@ -69,7 +69,8 @@ void add_learners(node_report& report, const std::vector<zab::learner_position>&
   if (!report.leads()) return;
   report.learners_compared_to = logged;
   for (const auto& one : positions)
-    if (connected.test(one.id)) report.learners.push_back({one.id, sync_state_of(one.what), one.logged});
+    if (connected.test(one.id))
+      report.learners.push_back({one.id, sync_state_of(one.what), one.logged, one.copied_percent});
 }
 
 bool differs_from(const zab::membership& listed, const zab::membership& actual) {

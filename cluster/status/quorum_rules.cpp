@@ -435,6 +435,7 @@ std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
     found.summary = node_text(id) +
                     (sync == sync_state::copying ? " is copying the leader's data" : " is catching up") +
                     ", and does not serve yet";
+    if (const auto progress = view.join_progress_of(id); !progress.empty()) found.summary += " (" + progress + ")";
     found.remedies.push_back({"Wait until it is in sync before you stop another node.", "", {action::wait}});
   } else if (role == node_role::looking || role == node_role::read_only) {
     found.id = "node-not-serving";

@@ -234,6 +234,7 @@ void learner::on_proposals(proposals body, std::int64_t now_ms, effects& fx) {
       return refuse("its proposal " + std::to_string(record.zxid) + " does not follow " + std::to_string(last), fx);
     last = record.zxid;
   }
+  if (at_ == stage::synchronizing) join_progress_.on_records(body, now_ms, fx);
   in_order_ = true;
   self_.append(body.records, now_ms, fx);
   on_commit(body.commit, fx);

@@ -140,6 +140,7 @@ struct learner_position {
   doing what = doing::catching_up;
   zxid_t logged = 0;                            ///< on its disk
   std::optional<health::node_health> health{};  ///< as it last reported; earlier releases do not
+  std::uint8_t copied_percent = 0;              ///< of the checkpoint
 };
 
 /// Several steps may add to one `effects` before it is carried out: what fits together is merged.

@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "cluster/zab/join_progress.hpp"
 #include "cluster/zab/peer_state.hpp"
 
 namespace troupe::zab {
@@ -100,6 +101,8 @@ class learner {
   std::uint64_t log_read_ = 0;        ///< serial of the read that finds where to truncate
   zxid_t truncate_to_ = 0;            ///< what it was sent for
   std::optional<zxid_t> up_to_date_;  ///< commit of UpToDate: once it is delivered here, we serve
+
+  join_progress join_progress_;
 
   struct held_reply {
     std::uint64_t awaited_ping;

@@ -68,6 +68,7 @@ struct learner_progress {
   bool must_replay = false;  ///< a further copy would not help
 
   // ---- our checkpoint, as it copies it and catches up from there
+  std::uint8_t copied_percent = 0;
   health::node_health leader_health_before_copy;
   std::optional<std::int64_t> copied_ms;  ///< set from the end of the copy for as long as the log is kept for it
   std::int64_t gained_bytes = 0;          ///< since then: what it was sent, less what was proposed

@@ -56,7 +56,8 @@ struct snap_chunk {
   std::uint32_t index = 0;
   bool last = false;
   shared_bytes chunk;
-  log_record members{};  ///< the last committed record that names members; zxid 0: there is none
+  log_record members{};      ///< the last committed record that names members; zxid 0: there is none
+  std::uint8_t percent = 0;  ///< of the rows, up to this chunk; only the leader knows it
 };
 struct snap_ack {
   std::uint32_t index = 0;

@@ -88,7 +88,7 @@ void leader::tell_positions(effects& fx) const {
   for (const auto& [id, learner] : learners_) {
     const auto behind = learner.at == stage::copying ? doing::copying : doing::catching_up;
     const auto usual = learner.up_to_date ? doing::in_step : behind;
-    all.push_back({id, lagging_[id] ? doing::lagging : usual, learner.acked, learner.health});
+    all.push_back({id, lagging_[id] ? doing::lagging : usual, learner.acked, learner.health, learner.copied_percent});
   }
 }
 

@@ -134,6 +134,7 @@ void leader::on_snap_ack(learner_progress& learner, std::uint32_t index, std::in
   if (learner.at != stage::copying || !chunk || index != chunk->index)
     return accuse(learner.id, "it sent an unexpected SnapAck", fx);
   learner.progress_ms = now_ms;
+  learner.copied_percent = chunk->percent;
   const bool is_complete = chunk->last;
   if (is_complete) {
     learner.last = chunk->zxid;
@@ -330,6 +331,7 @@ void learner::on_snap_chunk(snap_chunk chunk, std::int64_t now_ms, effects& fx) 
   if (!first && !next) return leave("its SnapChunk " + std::to_string(chunk.index) + " is out of order", fx);
   if (epoch_of(chunk.zxid) > epoch_)
     return refuse("its checkpoint at " + std::to_string(chunk.zxid) + " is of a later epoch than its own", fx);
+  join_progress_.on_chunk(chunk, now_ms, fx);
   install.zxid = chunk.zxid;
   install.index = chunk.index;
   install.last = chunk.last;

@@ -395,6 +395,7 @@ zab::snap_chunk lmdb_state::read_chunk(std::uint32_t index, std::size_t max_byte
     }
     out.last = table == table_count;
     if (out.last) require_sum(sum);
+    if (rows() != 0) out.percent = static_cast<std::uint8_t>(100 * sum.count / rows());
     if (!out.last && index + 1 == places_.size()) places_.push_back({table, key, sum});
     out.chunk = build_chunk(entries);
     env_->drop_resident();
