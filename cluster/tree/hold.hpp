@@ -15,7 +15,7 @@ inline constexpr std::string_view hold_path = "/zookeeper/migrate-back";
 inline constexpr level_t hold_level = level_since("Change.path: the hold");
 
 /// The exports of two holds are at least so many epochs apart, so ZooKeeper's zxid shows which export it runs on.
-inline constexpr epoch_t epochs_per_export = 1'000;
+inline constexpr epoch_t epochs_per_export = 20;
 
 struct hold {
   // ---- the data of the znode
@@ -35,5 +35,8 @@ std::string hold_data(const hold&);
 /// Sets only the fields of the data.
 std::optional<hold> parse_hold(std::string_view data);
 std::optional<hold> find_hold(const database&);
+/// For the export of a tree without a hold: an epoch above `accepted` and above the exports of all cancelled holds. Nothing if
+/// the tree cannot have had a hold.
+std::optional<epoch_t> epoch_after_holds(const database&, epoch_t accepted);
 
 }  // namespace troupe::tree

@@ -101,6 +101,20 @@ TEST_CASE_FIXTURE(held_ensemble, "a cancel or release that arrives late changes 
   CHECK_FALSE(order({}).hold.value().has_returned);
 }
 
+TEST_CASE_FIXTURE(held_ensemble, "a later export has a higher epoch at any time of day, and its zxid fits a double") {
+  CHECK_FALSE(tree::epoch_after_holds(e.db(), 1).has_value());
+  epoch_t earlier = epoch_of(e.db().zxid());
+  for (std::uint64_t run = 1; run <= 450; ++run) {
+    e.now_ms += 37;
+    const auto held = hold(run);
+    REQUIRE(held.export_epoch >= earlier + tree::epochs_per_export);
+    end(order_kind::cancel, held.changed);
+    earlier = tree::epoch_after_holds(e.db(), epoch_of(held.began)).value();
+    REQUIRE(earlier >= held.export_epoch + tree::epochs_per_export);
+  }
+  CHECK(make_zxid(earlier, 0) < (zxid_t{1} << 53));
+}
+
 TEST_CASE("the exports of two ensembles with the same history have different epochs") {
   held_ensemble rehearsal;
   held_ensemble production;

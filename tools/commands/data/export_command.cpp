@@ -108,7 +108,8 @@ int export_zookeeper(const export_options& o) {
   if (hold && hold->has_returned)
     complain("ZooKeeper has served this data before, and its own files may have later writes");
   // Nodes that come back with their hold recognize this export too.
-  write_zookeeper_files(o.zookeeper, hold ? hold->export_zxid() : from.last(), hold ? hold->export_epoch : epoch,
+  const auto raised = hold ? std::optional(hold->export_epoch) : tree::epoch_after_holds(*tree, epoch);
+  write_zookeeper_files(o.zookeeper, raised ? make_zxid(*raised, 0) : from.last(), raised.value_or(epoch),
                         [&](const auto& piece) { return zookeeper::write_snapshot(*tree, piece); });
   std::cout << "Before you start ZooKeeper, keep every node from starting again, or both sides will accept writes: run "
                "`systemctl disable troupe`, or remove the containers, and rename the data directories.\n";
