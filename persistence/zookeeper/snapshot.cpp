@@ -93,6 +93,8 @@ void for_each_exported(const std::vector<std::string>& pages, const std::functio
       node.data = in.buffer(&node.has_null_data);
       node.acl = in.buffer();
       node.stat = in.buffer();
+      // ZooKeeper's leader would serve the nodes' addresses, and Curator would adopt them.
+      if (node.path == "/zookeeper/config") node.data = "";
       if (in.ok()) visit(node);
     }
     if (!header.ok() || !in.ok()) throw damaged("a page of the export is malformed");
@@ -202,6 +204,9 @@ snapshot_counts write_snapshot(const std::vector<std::string>& pages,
     constexpr std::size_t owner_offset = 4 * 8 + 3 * 4;
     counts.ttls += is_ttl_owner(jute::reader(node.stat.substr(owner_offset)).i64()) ? 1 : 0;
     ++counts.znodes;
+    if (node.data.size() <= counts.largest_bytes) return;
+    counts.largest_bytes = node.data.size();
+    counts.largest_path = node.path;
   });
   out.ustring("/");
   file.seal();

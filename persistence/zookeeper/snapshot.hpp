@@ -24,7 +24,12 @@ struct snapshot_counts {
   std::size_t sessions = 0;
   std::size_t znodes = 0;
   std::size_t ttls = 0;  ///< of the znodes
+  std::size_t largest_bytes = 0;
+  std::string largest_path{};
 };
+
+/// ZooKeeper's default of jute.maxbuffer, which also limits what it reads from a snapshot.
+inline constexpr std::size_t default_max_buffer_bytes = 0xfffff;
 
 /// The same form as ZooKeeper 3.4 writes, which later ones read too. Hands over pieces of about a megabyte.
 /// `pages` are those of cluster/tree/export_pages.hpp. Throws `damaged` if one is malformed.

@@ -33,6 +33,9 @@ void write_zookeeper_files(const std::filesystem::path& directory, zxid_t zxid, 
   if (counts.ttls != 0)
     complain(counted(counts.ttls, "znode") +
              " with a TTL: put extendedTypesEnabled=true into zoo.cfg, or ZooKeeper deletes them at startup");
+  if (counts.largest_bytes > zookeeper::default_max_buffer_bytes)
+    complain(counts.largest_path + " has " + counted(counts.largest_bytes, "byte") +
+             ": start every ZooKeeper server with a -Djute.maxbuffer above that, or it may fail to load the export");
 }
 
 }  // namespace troupe::tools
