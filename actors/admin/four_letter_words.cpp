@@ -213,6 +213,7 @@ std::string print_envi(const word_input&) {
 }
 
 std::string print_isro(const word_input& in) {
+  if (in.node.stats.has_returned) return "null";
   if (in.node.stats.read_only) return "ro";
   return in.node.has_leader() ? "rw" : "null";
 }
@@ -276,7 +277,9 @@ std::optional<std::string> refusal_of(const four_letter_word& word, const node_v
     return fmt::format("{} is not executed because it is not in the whitelist.\n", word.name);
   if (word.shows_paths && node.config.hides_paths)
     return fmt::format("{} is not executed because {}.\n", word.name, paths_hidden_reason);
-  if (!word.works_without_leader && !node.serves_clients())
+  // Load balancers take a mode for a sign of service. The metrics of a node whose clients have returned to ZooKeeper stay readable.
+  const bool hides_mode = node.stats.has_returned && (word.name == "srvr" || word.name == "stat");
+  if (hides_mode || (!word.works_without_leader && !node.serves_clients()))
     return "This ZooKeeper instance is not currently serving requests\n";
   return std::nullopt;
 }

@@ -516,6 +516,10 @@ std::vector<metric> make_metric_table() {
        [](input in) { return value_of(in.stats.mirror.in_doubt); }},
       {"mirror_zookeeper_is_back", kind::gauge, troupe, mirrors, "1 if ZooKeeper has had a leader since the cut-over",
        [](input in) { return value_of(in.stats.mirror.zookeeper_is_back); }},
+      // Rollback to ZooKeeper
+      {"migration_hold", kind::gauge, troupe, all,
+       "1 while `troupe migrate back` holds all writes, 2 once the nodes have released their clients",
+       [](input in) { return value_of(in.stats.has_returned ? 2 : static_cast<int>(in.stats.is_held.load())); }},
       // Standby
       {"standby_lag_seconds", kind::gauge, troupe, ensemble,
        "How far an observer is behind its leader at most; -1 if unknown, 0 on a voter",

@@ -87,8 +87,9 @@ finding migration_hold(const ensemble_view& view) {
   finding found{"migration-hold", severity::critical, 0,
                 "`troupe migrate back` holds all writes and new sessions until ZooKeeper serves its export"};
   found.remedies.push_back(
-      {"To go on, start ZooKeeper on the export. This command exports again, and prints the steps.",
-       node.for_ensemble("migrate back --into=DIR")});
+      {"To go on in place, run this command beside every node; it writes the export and prints the next steps. For "
+       "ZooKeeper at other addresses, add --into=DIR.",
+       node.for_ensemble("migrate back")});
   found.remedies.push_back({"To stay with Troupe, cancel the hold. ZooKeeper must never have run on the export.",
                             node.for_ensemble("migrate back --cancel")});
   return found;

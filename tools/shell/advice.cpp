@@ -92,8 +92,8 @@ std::string advice_for(const connection_lost& lost) {
   if (dynamic_cast<const unknown_outcome*>(&lost) != nullptr)
     return "Check the outcome before you retry: get, stat and ls work as soon as a server is available";
   if (text.find("closed the connection") != std::string::npos)
-    return "A server that closes the connection immediately has no quorum. Check that enough nodes are running (echo "
-           "srvr | nc HOST PORT)";
+    return "A server that closes the connection immediately has no quorum, or `troupe migrate back` holds its writes "
+           "and new sessions. `troupe status --server=HOST:PORT` shows which";
   return "Check that a node runs at this address, or choose other servers with -server HOST:PORT,...";
 }
 
