@@ -46,7 +46,8 @@ table<node_config> make_node_keys() {
        "Directory in which the node stores its data."},
       {"zookeeper-dirs", &c::zookeeper_dirs, path_list{"a list of directories such as [\"/var/lib/zookeeper\"]"}, unset{"[]"},
        "The `dataDir` and `dataLogDir` of the ZooKeeper server that this node has replaced. The node "
-       "[refuses to start](from-zookeeper.md#if-zookeeper-has-run-again) if ZooKeeper has written there since."},
+       "[refuses to start](from-zookeeper.md#if-zookeeper-has-run-again) if ZooKeeper has written there since. "
+       "`troupe migrate back --in-place` writes its export to the first."},
 
       // ---- client ports
       {"client-address", &c::client_address, host_name, "127.0.0.1",

@@ -29,20 +29,23 @@ void await_socket(int fd, short events, const connection::wait_limit& limit) {
 }  // namespace
 
 unique_fd connect_to(host_addresses host, std::int64_t timeout_ms) {
+  int number = 0;
   for (const auto& address : host.addresses) try {
       unique_fd socket(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
       if (!socket || (::connect(socket.get(), address.get(), address.size) != 0 && errno != EINPROGRESS))
-        throw socket_error(std::strerror(errno));
+        throw socket_error(std::strerror(errno), errno);
       await_socket(socket.get(), POLLOUT, {timeout_ms, std::strerror(ETIMEDOUT)});
       int error = 0;
       socklen_t size = sizeof error;
       ::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size);
       if (error == 0) return socket;
       host.error = std::strerror(error);
+      number = error;
     } catch (const socket_error& e) {
       host.error = e.what();
+      number = e.number;
     }
-  throw socket_error(host.error);
+  throw socket_error(host.error, number);
 }
 
 connection::connection(unique_fd connected, wait_limit limit)

@@ -38,6 +38,7 @@ std::string encode(const way_back_answer& answer) {
   if (answer.hold) out.numbers(answer.hold->began, answer.hold->changed, answer.hold->export_epoch);
   out.buffer(answer.page);
   out.boolean(answer.is_last_page);
+  out.boolean(answer.knows_in_place);
   return bytes;
 }
 
@@ -59,6 +60,7 @@ std::optional<way_back_answer> decode_way_back_answer(std::string_view bytes) {
   }
   answer.page = in.buffer();
   answer.is_last_page = in.boolean();
+  answer.knows_in_place = !in.at_end() && in.boolean();
   if (!in.ok()) return {};
   return answer;
 }

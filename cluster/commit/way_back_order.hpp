@@ -22,8 +22,8 @@ inline constexpr auto way_back_op = static_cast<zk::op>(1'005);
 struct way_back_order {
   enum class kind : std::uint8_t {
     status,
-    hold,     ///< Begins the hold, or lets this `run` take it over, which voids every earlier cancel.
-    page,     ///< Of the export, for the hold of this `run`. Page 0 begins anew, and the others must follow in order.
+    hold,  ///< Begins the hold, or lets this `run` take it over, which voids every earlier cancel.
+    page,  ///< Of the hold that this `run` has, or that began at `zxid`. Page 0 begins anew, and the others follow in order.
     cancel,   ///< Ends the hold, if `zxid` is its last change.
     release,  ///< ZooKeeper serves the export of the hold that began at `zxid`.
   };
@@ -46,6 +46,7 @@ struct way_back_answer {
   std::optional<tree::hold> hold{};
   std::string page{};  ///< empty: the node cannot send the page that was asked for
   bool is_last_page = false;
+  bool knows_in_place = true;  ///< false for release 0.6, which also gives the same export another epoch
 };
 
 /// All are the bodies of frames, without the length in front.

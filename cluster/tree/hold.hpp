@@ -17,6 +17,9 @@ inline constexpr level_t hold_level = level_since("Change.path: the hold");
 /// The exports of two holds are at least so many epochs apart, so ZooKeeper's zxid shows which export it runs on.
 inline constexpr epoch_t epochs_per_export = 20;
 
+/// Stands for the list of servers if ZooKeeper is to take the nodes' own addresses.
+inline constexpr const char* servers_in_place = "in-place";
+
 struct hold {
   // ---- the data of the znode
   bool has_returned = false;  ///< ZooKeeper has served the export, so the nodes serve no client any more
@@ -28,6 +31,7 @@ struct hold {
   zxid_t changed = 0;
   epoch_t export_epoch = 0;  ///< above every epoch that a client has seen
 
+  bool is_in_place() const { return servers == servers_in_place; }
   zxid_t export_zxid() const { return make_zxid(export_epoch, 0); }
 };
 

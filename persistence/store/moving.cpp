@@ -16,19 +16,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-bool stays_in_place(const fs::path& path) {
-  struct statx own {};
-  struct statx parent {};
-  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BASIC_STATS, &own) != 0 || !S_ISDIR(own.stx_mode)) return false;
-  if (::statx(AT_FDCWD, path.parent_path().c_str(), 0, STATX_BASIC_STATS, &parent) != 0) return false;
-  // A link of the service user must not lead root to the files of another user.
-  const bool is_own = ::geteuid() != 0 || own.stx_uid == parent.stx_uid ||
-                      (own.stx_gid == parent.stx_gid && (own.stx_mode & S_IWGRP) != 0);
-  if (fs::is_symlink(path)) return (path.filename() == "log" || path.filename() == "state") && is_own;
-  return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 || own.stx_dev_major != parent.stx_dev_major ||
-         own.stx_dev_minor != parent.stx_dev_minor;
-}
-
 std::vector<fs::path> regular_files_in(const fs::path& directory) {
   std::vector<fs::path> files;
   std::error_code failed;
@@ -80,6 +67,19 @@ void move_path(const fs::path& from, const fs::path& to) {
   if (failed) fail_file(from, to.empty() ? "remove" : "move away", failed.value());
   sync_directory(from.parent_path());
   if (!to.empty()) sync_directory(to.parent_path());
+}
+
+bool stays_in_place(const fs::path& path) {
+  struct statx own {};
+  struct statx parent {};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BASIC_STATS, &own) != 0 || !S_ISDIR(own.stx_mode)) return false;
+  if (::statx(AT_FDCWD, path.parent_path().c_str(), 0, STATX_BASIC_STATS, &parent) != 0) return false;
+  // A link of the service user must not lead root to the files of another user.
+  const bool is_own = ::geteuid() != 0 || own.stx_uid == parent.stx_uid ||
+                      (own.stx_gid == parent.stx_gid && (own.stx_mode & S_IWGRP) != 0);
+  if (fs::is_symlink(path)) return (path.filename() == "log" || path.filename() == "state") && is_own;
+  return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 || own.stx_dev_major != parent.stx_dev_major ||
+         own.stx_dev_minor != parent.stx_dev_minor;
 }
 
 bool is_empty_store(const fs::path& path) {

@@ -15,6 +15,9 @@ void move_path(const std::filesystem::path& from, const std::filesystem::path& t
 /// The copy gets its name when it is complete and on the disk.
 void copy_durably(const std::filesystem::path& from, const std::filesystem::path& to);
 
+/// True for a mount point, and for a `log` or `state` that links to another disk.
+bool stays_in_place(const std::filesystem::path&);
+
 /// True for an empty directory, and for a disk without regular files, which may have a `lost+found`.
 bool is_empty_store(const std::filesystem::path&);
 

@@ -1,5 +1,6 @@
 #include "simulator/checks/way_back_check.hpp"
 
+#include <algorithm>
 #include <memory>
 
 #include "cluster/members/members_record.hpp"
@@ -38,13 +39,29 @@ class order_connection {
   conn_id id_ = 0;
 };
 
+zookeeper::image image_of_pages(const std::vector<std::string>& pages) {
+  std::string snapshot;
+  zookeeper::write_snapshot(pages, [&](std::string_view piece) { snapshot += piece; });
+  return zookeeper::read_snapshot(snapshot);
+}
+
 }  // namespace
 
 // ---- the command's environment
 
+std::optional<zookeeper::export_mark> way_back_check::machine::mark() const {
+  if (!content) return {};
+  return zookeeper::export_mark{content->hold.began, content->hold.export_zxid()};
+}
+
+void way_back_check::machine::place(const zookeeper::export_mark& mark, const std::vector<std::string>& pages) {
+  content = exported{{.began = mark.hold, .export_epoch = epoch_of(mark.zxid)}, image_of_pages(pages)};
+}
+
 std::vector<std::string> way_back_check::node_addresses() const {
   std::vector<std::string> addresses;
   for (const auto& member : nodes_.membership().members) addresses.push_back(std::to_string(member.id));
+  std::ranges::rotate(addresses, std::ranges::find(addresses, std::to_string(here_)));
   return addresses;
 }
 
@@ -58,8 +75,12 @@ commit::way_back_answer way_back_check::ask_node(const std::string& address, com
   return commit::decode_way_back_answer(connection.reply).value();
 }
 
-std::optional<endpoint> way_back_check::find_listener(const std::string&) {
-  return zookeeper_ ? std::optional(endpoint{"zk1", 2181}) : std::nullopt;
+migration::server_report way_back_check::ask_successor(const std::string& address) {
+  return replaced_.contains(static_cast<node_id>(std::stoi(address))) ? zookeeper_report() : migration::server_report{};
+}
+
+migration::port_state way_back_check::probe_port(const endpoint&) {
+  return {zookeeper_ ? migration::port_state::kind::listens : migration::port_state::kind::closed};
 }
 
 migration::server_report way_back_check::zookeeper_report() const {
@@ -87,9 +108,7 @@ void way_back_check::go_back() {
   if (held.has_returned) return;
   if (!zookeeper_) {
     step_name_ = "the export";
-    std::string snapshot;
-    zookeeper::write_snapshot(steps.read_pages(held), [&](std::string_view piece) { snapshot += piece; });
-    export_ = {held, zookeeper::read_snapshot(snapshot)};
+    export_ = {held, image_of_pages(steps.read_pages(held))};
     step_name_ = "the wait for ZooKeeper";
     pause(std::chrono::milliseconds(chance_.one_of({10, 50, 2'500})));
     if (chance_.one_in(2)) return;  // as with --no-wait
@@ -99,14 +118,29 @@ void way_back_check::go_back() {
   steps.await_return(held);
 }
 
-void way_back_check::cancel() {
+void way_back_check::go_back_in_place() {
   migration::way_back steps(*this, options_, chance_());
+  step_name_ = "the survey";
+  steps.check(steps.survey(), tree::servers_in_place);
+  step_name_ = "the hold";
+  const auto held = steps.hold(tree::servers_in_place);
+  step_name_ = "the export";
+  steps.export_to(machines_[here_], held);
+}
+
+void way_back_check::cancel() {
+  std::vector<std::string> lost_machines;
+  for (const auto& [id, one] : nodes_.nodes())
+    if (one->forsaken && !replaced_.contains(id)) lost_machines.push_back(std::to_string(id));
+  migration::way_back steps(*this, options_, chance_(), std::move(lost_machines));
   step_name_ = "the cancel";
   export_.reset();
-  const auto held = steps.survey().hold;
-  if (!held) return;
-  steps.cancel(*held);
-  world_.count("way back: cancelled");
+  auto surveyed = steps.survey();
+  if (const auto held = surveyed.hold) {
+    surveyed = steps.cancel(*held);
+    world_.count("way back: cancelled");
+  }
+  if (migration::withdraw_outdated(machines_[here_], surveyed)) world_.count("way back: export withdrawn");
 }
 
 void way_back_check::start_zookeeper() {
@@ -200,10 +234,11 @@ void way_back_check::judge_return() {
   if (!data.sessions.empty()) world_.count("way back: sessions kept");
   for (const auto id : running_members()) {
     const auto& held = nodes_.at(id).processor->hold();
-    if (!held || !held->has_returned)
-      world_.breach("one_side_writes", "node " + std::to_string(id) + " has not released its clients");
+    if (!held || held->has_returned == is_in_place_)
+      world_.breach("one_side_writes",
+                    "node " + std::to_string(id) + " has lost its hold, or has not released its clients");
   }
-  world_.count("way back: returned");
+  world_.count(is_in_place_ ? "way back: returned in place" : "way back: returned");
 }
 
 void way_back_check::run() {
@@ -215,20 +250,103 @@ void way_back_check::run() {
   } catch (const zkclient::connection_lost&) {
     world_.count("way back: no session");
   }
+  if (is_in_place_)
+    run_in_place();
+  else
+    run_elsewhere();
+}
+
+void way_back_check::stay_with_troupe() {
+  if (!run_command(&way_back_check::cancel, false) || !wait_until_healthy() || !write(nodes_.leads_within_ms()))
+    return world_.breach("converges", "no write succeeds after a cancel");
+  std::string why;
+  if (!wait_for([&] { return nodes_.without_sessions(&why); }, nodes_.converges_within_ms()))
+    world_.breach("sessions_end", "after a cancel " + why);
+}
+
+bool way_back_check::export_on(node_id id) {
+  here_ = id;
+  if (run_command(&way_back_check::go_back_in_place, true) || run_command(&way_back_check::go_back_in_place, false))
+    return true;
+  world_.breach("converges", "`migrate back --in-place` fails without any fault");
+  return false;
+}
+
+void way_back_check::replace_node(node_id id) {
+  stop(id);
+  replaced_.insert(id);
+  if (zookeeper_ || !nodes_.membership().quorum(std::vector(replaced_.begin(), replaced_.end()))) return;
+  for (const auto voter : replaced_) {
+    const auto& content = machines_[voter].content;
+    if (!content) continue;
+    if (export_ && export_->hold.began != content->hold.began) world_.count("way back: two exports in one election");
+    if (!export_ || content->hold.export_epoch > export_->hold.export_epoch) export_ = content;
+  }
+  start_zookeeper();
+}
+
+bool way_back_check::replace_nodes() {
+  auto left = running_members();
+  std::ranges::rotate(left, std::ranges::find(left, nodes_.any_node(chance_)));
+  // The command never runs on this machine, which keeps ZooKeeper's old data or the export of a cancelled hold.
+  const auto candidate = left[chance_() % left.size()];
+  const node_id forgotten = others_are_quorum(candidate) && !chance_.one_in(3) ? candidate : node_id{0};
+  if (forgotten != 0 && !chance_.one_in(3)) {
+    if (!export_on(forgotten) || !wait_until_healthy()) return false;
+    here_ = left.front() != forgotten ? left.front() : left.back();
+    run_command(&way_back_check::cancel, false);
+    if (!wait_until_healthy()) return false;
+  }
+  const bool is_down = forgotten != 0 && chance_.one_in(2);
+  if (is_down) stop(forgotten);
+  const bool exports_first = forgotten != 0 || chance_.one_in(3);
+  if (exports_first && !std::ranges::all_of(left, [&](node_id id) { return id == forgotten || export_on(id); }))
+    return false;
+  if (forgotten != 0 && chance_.one_in(3)) {
+    std::erase(left, forgotten);
+    world_.count("way back: a node is left running");
+  }
+  for (; !left.empty(); left.pop_back()) {
+    here_ = left.back();
+    if (!exports_first && nodes_.membership().quorum(left)) {
+      if (!export_on(here_)) return false;
+    } else if (!exports_first && zookeeper_ && !run_command(&way_back_check::go_back_in_place, false)) {
+      world_.count("way back: too late to export");
+    }
+    replace_node(here_);
+    if (is_down && !replaced_.contains(forgotten) && !nodes_.at(forgotten).up) start(forgotten);
+    if (!zookeeper_ && chance_.one_in(2) && !run_command(&way_back_check::cancel, false))
+      world_.count("way back: cancel refused halfway");
+    for (int steps = chance_.one_of({1, 300}); steps > 0; --steps) advance();
+  }
+  return true;
+}
+
+void way_back_check::run_in_place() {
+  for (int runs = 0; runs < 6; ++runs) {
+    here_ = nodes_.any_node(chance_);
+    run_command(runs != 0 && chance_.one_in(2) ? &way_back_check::cancel : &way_back_check::go_back_in_place, true);
+    for (int left = chance_.one_of({0, 0, 200}); left > 0; --left) advance();
+  }
+  if (!wait_until_healthy()) return;
+  if (chance_.one_in(5)) return stay_with_troupe();
+  if (!replace_nodes()) return;
+  if (!zookeeper_) return world_.breach("one_side_writes", "ZooKeeper has a quorum, but no export");
+  // Even if all nodes run again beside ZooKeeper, they must write nothing.
+  for (const auto id : replaced_) start(id);
+  if (!wait_until_healthy()) return;
+  for (int left = 100; left > 0; --left) advance();
+  if (wait_until_healthy()) judge_return();
+}
+
+void way_back_check::run_elsewhere() {
   for (int runs = 0; runs < 6; ++runs) {
     run_command(runs != 0 && chance_.one_in(3) ? &way_back_check::cancel : &way_back_check::go_back, true);
     if (chance_.one_in(5)) start_zookeeper();
     for (int left = chance_.one_of({0, 0, 200}); left > 0; --left) advance();
   }
   if (!wait_until_healthy()) return;
-  if (!zookeeper_) {
-    if (!run_command(&way_back_check::cancel, false) || !wait_until_healthy() || !write(nodes_.leads_within_ms()))
-      return world_.breach("converges", "no write succeeds after a cancel");
-    std::string why;
-    if (!wait_for([&] { return nodes_.without_sessions(&why); }, nodes_.converges_within_ms()))
-      world_.breach("sessions_end", "after a cancel " + why);
-    return;
-  }
+  if (!zookeeper_) return stay_with_troupe();
   // Without the command, the nodes' own probes have to release the clients.
   if (nodes_probe_) {
     for (int left = 1'000; left > 0; --left) advance();

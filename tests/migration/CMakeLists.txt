@@ -9,6 +9,7 @@ if(TARGET chaos_log_dump)
 
   troupe_migration_test(migration_runbook ensemble migration_runbook.py)
   troupe_migration_test(migration_back ensemble migration_back.py)
+  troupe_migration_test(migration_in_place ensemble migration_in_place.py)
   troupe_migration_test(migration_guards ensemble migration_guards.py)
   troupe_migration_test(migration_mix_ups ensemble migration_mix_ups.py)
   troupe_migration_test(migration_readiness ensemble migration_readiness.py)

@@ -1,29 +1,24 @@
-"""The way back to ZooKeeper: the runbook of docs/from-zookeeper.md as it is written, its faults, and the offline export."""
+"""The way back to a ZooKeeper at other addresses: the runbook of docs/from-zookeeper.md, its faults, and the offline export."""
 
 import json
 import re
-import select
 import shutil
 import socket
 import struct
-import subprocess
-import threading
 import time
 
-from kazoo.client import KazooClient
-from kazoo.retry import KazooRetry
 from kazoo.security import make_digest_acl
 
 import clients
 import harness
 import zoo_servers
+from lock_holders import SESSION_TIMEOUT_S, LockHolders
 from migration_case import ZooKeeperEnsemble
-from migration_runbook import RunbookCase, blocks_of
+from migration_runbook import RunbookCase
 from mirror_nodes import MirrorNodes
 from status_reads import wait_for_finding
 
 PAGE = (harness.SOURCE / "docs/from-zookeeper.md").read_text()
-SESSION_TIMEOUT_S = 15
 
 
 class UnlistedClientPorts(ZooKeeperEnsemble):
@@ -32,46 +27,6 @@ class UnlistedClientPorts(ZooKeeperEnsemble):
     def server_line(self, node, reader=0):
         line = super().server_line(node, reader).partition(";")[0]
         return f"clientPortAddress=127.0.0.1\nclientPort={self.address(node)[1]}\n{line}" if node == reader else line
-
-
-class LockHolders:
-    """Curator, Java and kazoo clients. Each holds a lock, and writes all the time."""
-
-    def __init__(self, case, connect):
-        self._java = subprocess.Popen([*zoo_servers.JAVA, "-cp", ":".join([clients.compiled_curator_clients(), *clients.JARS]),
-                                       "LockHolders", connect, str(SESSION_TIMEOUT_S * 1000)],
-                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        case.addCleanup(self._java.communicate)
-        case.addCleanup(self._java.kill)
-        again = {"max_tries": -1, "delay": 0.05, "max_delay": 0.2, "ignore_expire": False}
-        self.kazoo = KazooClient(connect, timeout=SESSION_TIMEOUT_S, connection_retry=KazooRetry(**again), command_retry=KazooRetry(**again))
-        case.addCleanup(harness.close_client, self.kazoo)
-        self.kazoo.start(harness.PATIENCE_S)
-        self._lock = self.kazoo.Lock("/kazoo-lock")
-        self._lock.acquire()
-        self.acknowledged = []
-        self._stopped = threading.Event()
-        case.addCleanup(self._stopped.set)
-        threading.Thread(target=self._write, daemon=True).start()
-
-    def _write(self):
-        while not self._stopped.wait(0.05):
-            result = self.kazoo.create_async("/written-", sequence=True)
-            result.wait()
-            if result.successful():
-                self.acknowledged.append(result.value)
-
-    def owners(self):
-        """The sessions that own the three locks. Each client writes once, and no acknowledged write may be missing."""
-        print(file=self._java.stdin, flush=True)
-        assert select.select([self._java.stdout], [], [], 3 * harness.PATIENCE_S)[0], "the Java clients cannot write"
-        line = self._java.stdout.readline()
-        assert re.fullmatch(r"\d+ \d+\n", line), line
-        acknowledged = set(self.acknowledged)
-        stat = self.kazoo.retry(self.kazoo.set, f"{self._lock.path}/{self._lock.node}", b"")
-        missing = acknowledged - {"/" + name for name in self.kazoo.retry(self.kazoo.get_children, "/")}
-        assert not missing, missing
-        return *line.split(), stat.ephemeralOwner
 
 
 class WayBack(RunbookCase):
@@ -98,23 +53,24 @@ class WayBack(RunbookCase):
                 self.assertEqual(connection.recv(1), b"")
 
     def follow_rollback(self):
-        section = re.search(r"^## Rollback to ZooKeeper\n.*?(?=^##)", PAGE, re.M | re.S)[0]
-        for command, expected in blocks_of(section):
-            if found := re.fullmatch(r"ssh zk(\d) mv /var/lib/zookeeper/version-2 /var/lib/zookeeper/(\S+)", command):
-                data = self.zookeeper.data(int(found[1]))
-                (data / "version-2").rename(data / found[2])
-                self.zookeeper.reset_configuration(int(found[1]))
-            elif found := re.fullmatch(r"rsync -a --chown=zookeeper: (\S+) zk(\d):/var/lib/zookeeper/", command):
-                shutil.copytree(self.dir / found[1], self.zookeeper.data(int(found[2])) / "version-2")
-            elif found := re.fullmatch(r"ssh zk(\d) 'systemctl unmask zookeeper && systemctl enable --now zookeeper'", command):
-                self.zookeeper.start(int(found[1]))
-            elif found := re.fullmatch(r"ssh t(\d) systemctl disable --now troupe", command):
-                self.troupe.kill(int(found[1]))
-            else:
-                self.run_troupe(self.localized(command) + " --auth=" + zoo_servers.SUPERUSER,
-                                [re.sub(r"\bzk\d\b", "127.0.0.1", self.localized(line)) for line in expected])
-                if "--no-wait" in command:
-                    time.sleep(2 * SESSION_TIMEOUT_S)  # a slow operator
+        for node in self.zookeeper.nodes:
+            shutil.rmtree(self.zookeeper.data(node) / "version-2")
+        self.zookeeper.reset_configuration()
+        options = self.localized(re.search(r"troupe migrate back (.*--zookeeper=.*)", PAGE)[1]).replace("=export", f"={self.dir}/export")
+        with self.troupe.begin("back", *options.split()) as command:
+            try:
+                self.assertTrue(any("Connection refused" in line for line in command.stdout))
+                time.sleep(2 * SESSION_TIMEOUT_S)  # a slow operator
+                for node in self.zookeeper.nodes:
+                    shutil.copytree(self.dir / "export/version-2", self.zookeeper.data(node) / "version-2")
+                self.zookeeper.start()
+                self.assertEqual(command.wait(3 * harness.PATIENCE_S), 0)
+            finally:
+                command.kill()
+        for node in self.troupe.nodes:
+            self.troupe.wait_for_metric(node, "migration_hold", equal=2)
+        for node in self.troupe.nodes:
+            self.troupe.kill(node)
 
     def test_clients_keep_their_locks_to_troupe_back_and_to_troupe_again(self):
         self.start_zookeeper("reconfigEnabled=true", servers=UnlistedClientPorts)
@@ -134,7 +90,9 @@ class WayBack(RunbookCase):
 
         # The nodes' machines reboot.
         self.troupe.start()
-        self.troupe.wait_for_all()
+        for node in self.troupe.nodes:
+            self.troupe.wait_for_metric(node, "migration_hold", equal=2)
+            self.assertEqual((self.troupe.mode(node), harness.four_letter_word(self.troupe.address(node), "isro")), ("", "null"))
         self.assert_no_session()
         harness.wait_until(lambda: self.findings() == {"returned-to-zookeeper"}, "the status shows only the return")
         self.assertRegex(self.troupe.attempt("status")[1], "migrate back")
@@ -171,12 +129,26 @@ class WayBack(RunbookCase):
     def test_the_hold_outlasts_the_command_and_the_nodes_until_a_cancel_or_the_right_export(self):
         client = self.start_without_mirror()
         client.create("/lock", ephemeral=True)
+        operator = clients.connect(self.troupe.connect)
+        self.addCleanup(harness.close_client, operator)
+        operator.add_auth("digest", zoo_servers.SUPERUSER)
+        members = operator.get("/zookeeper/config")[0].decode().splitlines()
+        operator.reconfig(members[self.troupe.followers()[0] - 1].replace("participant", "observer"), None, None)
         for number in range(3):  # several pages
             client.create(f"/large-{number}", bytes(600_000))
         first = ["--zookeeper=" + self.zookeeper.connect, f"--into={self.dir}/first"]
         self.assert_refused(harness.run("migrate", "back", "--server=" + self.troupe.connect, *first, "--yes"), "only a superuser")
         self.assertRegex(self.troupe.attempt("back", *first)[1], "(?s)The plan.*add --yes")
-        self.assertIn("a server listens", self.troupe.attempt("back", "--zookeeper=" + self.troupe.connect, first[1], "--yes")[1])
+        self.assertIn("give --in-place", self.troupe.attempt("back", "--zookeeper=" + self.troupe.host(1), first[1], "--yes")[1])
+        self.assertIn("on their ports", self.troupe.migrate("back", "--zookeeper=" + self.troupe.connect, first[1], "--dry-run"))
+        self.assertIn("leave out --no-wait", self.troupe.attempt("back", *first, "--zookeeper-tls-ca=ca.pem", "--no-wait", "--yes")[1])
+        # The resolver rejects an empty label without asking a name server.
+        typo = "zk..invalid:2181"
+        self.assertIn("cannot tell whether", self.troupe.attempt("back", "--zookeeper=" + typo, first[1], "--no-wait", "--yes")[1])
+        self.troupe.migrate("back", "--zookeeper=" + typo, "--assume-stopped=" + typo, f"--into={self.dir}/typo", "--no-wait", "--yes")
+        self.assertIn("cannot tell whether", self.troupe.attempt("back", "--cancel", "--yes")[1])
+        self.assertIn("--cancel first", self.troupe.attempt("back", "--in-place", "--yes")[1])
+        self.troupe.migrate("back", "--cancel", "--yes", "--assume-stopped=" + typo)
         self.assertIn("Dry run", self.troupe.migrate("back", *first, "--dry-run"))
         client.create("/before")
         with self.troupe.begin("back", *first, "--yes") as command:
@@ -201,6 +173,7 @@ class WayBack(RunbookCase):
         client.set_hosts(self.zookeeper.connect)
         self.assertTrue(client.retry(client.set, "/lock", b"").ephemeralOwner)
         self.assertEqual(sorted(client.get_children("/")), ["after-cancel", "before", "large-0", "large-1", "large-2", "lock", "zookeeper"])
+        self.assertEqual(client.get("/zookeeper/config")[0], b"")
         self.assertNotIn("migrate-back", client.get_children("/zookeeper"))
         self.assertIn("too late", self.troupe.attempt("back", "--cancel", "--yes")[1])
         self.passed = True

@@ -521,7 +521,9 @@ TEST_CASE("on the way back to ZooKeeper never do both sides accept writes, whate
     CHECK(counts["way back: command killed in " + step] > 0);
     CHECK(counts["way back: node struck in " + step] > 0);
   }
-  for (const std::string outcome : {"returned", "cancelled", "command refused", "sessions kept"}) {
+  for (const std::string outcome :
+       {"returned", "returned in place", "export withdrawn", "two exports in one election", "cancel refused halfway",
+        "a node is left running", "cancelled", "command refused", "sessions kept"}) {
     CAPTURE(outcome);
     CHECK(counts["way back: " + outcome] > 0);
   }

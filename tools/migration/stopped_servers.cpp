@@ -73,12 +73,8 @@ bool has_local_leases(const fs::path& file) {
 /// ZooKeeper locks no file, so there are only signs. Returns a clause for a message, or an empty string.
 std::string sign_of_local_server(const zookeeper::server_files& files) {
   const auto listed = zookeeper::list_files(files);
-  std::error_code failed;
-  for (fs::directory_iterator at("/proc", failed), end; !failed && at != end; at.increment(failed)) {
-    const auto pid = at->path().filename().string();
-    if (pid.find_first_not_of("0123456789") == std::string::npos && serves_from(at->path(), listed.folder))
-      return "process " + pid + " is a ZooKeeper server with the dataDir " + files.data.string();
-  }
+  if (const auto pid = find_server_process(listed.folder); !pid.empty())
+    return "process " + pid + " is a ZooKeeper server with the dataDir " + files.data.string();
   if (listed.logs.empty()) return {};
   const auto& newest = listed.logs.back().path;
   if (has_local_leases(newest) && is_open_for_writing(newest)) return "a process is writing " + newest.string();
@@ -95,6 +91,15 @@ std::string fingerprint_of_log(const zookeeper::server_files& files) {
 }
 
 }  // namespace
+
+std::string find_server_process(const fs::path& folder) {
+  std::error_code failed;
+  for (fs::directory_iterator at("/proc", failed), end; !failed && at != end; at.increment(failed)) {
+    auto pid = at->path().filename().string();
+    if (pid.find_first_not_of("0123456789") == std::string::npos && serves_from(at->path(), folder)) return pid;
+  }
+  return {};
+}
 
 stopped_servers::stopped_servers(std::vector<zookeeper::server_files> servers) : servers_(std::move(servers)) {
   fingerprints_.reserve(servers_.size());

@@ -11,6 +11,9 @@
 
 namespace troupe::migration {
 
+/// The process id of a ZooKeeper server whose dataDir has this folder version-2. Empty if none is visible.
+std::string find_server_process(const std::filesystem::path& folder);
+
 /// Watches the files of some servers while they are read.
 class stopped_servers {
  public:

@@ -1,6 +1,7 @@
 #include "tools/migration/system_environment.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <future>
 #include <thread>
 
@@ -157,25 +158,60 @@ zk::err remote_zookeeper::reconfig(const std::string& members, std::int64_t vers
   throw unreachable(e.what());
 }
 
-commit::way_back_answer remote_way_back::ask_node(const std::string& address, commit::way_back_order order) try {
-  auto options = nodes_.options_for(address);
-  options.reply_timeout_s = status_timeout_s;
+std::string remote_way_back::exchange(const std::string& address, const std::string& request) const {
+  constexpr std::size_t max_answer_bytes = std::size_t{64} << 20;
+  const auto where = parse_endpoint(address);
+  if (!where) throw unreachable("'" + address + "' is not HOST:PORT");
+  auto port = own_port_.value_or(zkclient::word_port{*where, nodes_.options_for(address).tls});
+  if (port.where.text() != address) port = port.at(*where);
+  auto result = zkclient::exchange_word(port, request, status_timeout_s * 1'000, max_answer_bytes);
+  if (!result.answer) throw unreachable(address + ": " + result.problem);
+  if (result.answer->empty()) throw unreachable(address + ": closed the connection without an answer");
+  return std::move(*result.answer);
+}
+
+commit::way_back_answer remote_way_back::ask_node(const std::string& address, commit::way_back_order order) {
+  const auto options = nodes_.options_for(address);
   if (!options.identities.empty()) {
     order.scheme = options.identities.front().scheme;
     order.secret = options.identities.front().credentials;
   }
   std::string frame;
   jute::writer(frame).buffer(commit::encode(order));
-  const auto reply = zkclient::client::ask_once(std::move(options), frame);
+  const auto reply = exchange(address, frame);
   auto answer = commit::decode_way_back_answer(jute::reader(reply).buffer());
   if (!answer) throw unreachable(address + ": does not know this command");
   return std::move(*answer);
-} catch (const zkclient::connection_lost& e) {
-  throw unreachable(e.what());
 }
 
-std::optional<endpoint> remote_way_back::find_listener(const std::string& servers) {
-  return zkclient::find_listener(parse_client_ports(servers));
+server_report remote_way_back::ask_successor(const std::string& address) try {
+  return parse_srvr(address, exchange(address, "srvr"));
+} catch (const unreachable& e) {
+  server_report silent;
+  silent.address = address;
+  silent.problem = e.what();
+  return silent;
+}
+
+port_state remote_way_back::probe_port(const endpoint& where) {
+  const auto host = resolve_host(where.host, where.port);
+  port_state state{port_state::kind::unknown, host.error};
+  std::optional<port_state> doubt;
+  for (const auto& address : host.addresses) {
+    try {
+      zkclient::connect_to({{address}, {}}, std::int64_t{status_timeout_s} * 1'000);
+      return {port_state::kind::listens};
+    } catch (const zkclient::socket_error& e) {
+      state.error = e.what();
+      // A name may also have an address of a family that this machine does not use.
+      const bool is_unusable = e.number == EAFNOSUPPORT || e.number == EADDRNOTAVAIL || e.number == ENETUNREACH;
+      if (e.number == ECONNREFUSED)
+        state.is = port_state::kind::closed;
+      else if (!is_unusable)
+        doubt = port_state{port_state::kind::unknown, e.what()};
+    }
+  }
+  return doubt.value_or(state);
 }
 
 std::vector<server_report> remote_way_back::ask_zookeeper(const std::string& servers) {

@@ -4,6 +4,7 @@
 #include "actors/operations/migration/environment.hpp"
 #include "actors/operations/migration/way_back.hpp"
 #include "actors/zkclient/client.hpp"
+#include "actors/zkclient/four_letter_words.hpp"
 #include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::migration {
@@ -59,15 +60,22 @@ class remote_zookeeper final : public zookeeper_access {
 
 class remote_way_back final : public way_back_environment {
  public:
-  remote_way_back(remote_nodes nodes, zkclient::client_options::tls_files zookeeper_tls)
-      : nodes_(std::move(nodes)), zookeeper_tls_(std::move(zookeeper_tls)) {}
+  /// `own_port` is that of this machine's node. Its TLS files serve for the other nodes too.
+  remote_way_back(remote_nodes nodes, std::optional<zkclient::word_port> own_port,
+                  zkclient::client_options::tls_files zookeeper_tls)
+      : nodes_(std::move(nodes)), own_port_(std::move(own_port)), zookeeper_tls_(std::move(zookeeper_tls)) {}
   std::vector<std::string> node_addresses() const override { return nodes_.addresses(); }
   commit::way_back_answer ask_node(const std::string& address, commit::way_back_order) override;
-  std::optional<endpoint> find_listener(const std::string& servers) override;
+  server_report ask_successor(const std::string& address) override;
+  port_state probe_port(const endpoint&) override;
   std::vector<server_report> ask_zookeeper(const std::string& servers) override;
 
  private:
+  /// Throws unreachable.
+  std::string exchange(const std::string& address, const std::string& request) const;
+
   remote_nodes nodes_;
+  std::optional<zkclient::word_port> own_port_;
   zkclient::client_options::tls_files zookeeper_tls_;
 };
 

@@ -1,8 +1,10 @@
 #include "actors/operations/migration/way_back.hpp"
 
+#include <algorithm>
 #include <sstream>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 
 namespace troupe::migration {
 
@@ -17,7 +19,13 @@ constexpr auto hold_may_remain =
 /// The node may lag, and then knows neither the hold nor its end.
 void require_same_hold(const commit::way_back_answer& now, const tree::hold& held) {
   if (now.zxid >= held.began && (!now.hold || now.hold->began != held.began))
-    throw refused("the hold was cancelled, so its export is outdated: delete it, and never start ZooKeeper on it");
+    throw refused("the hold was cancelled, so its export is outdated: never start ZooKeeper on it");
+}
+
+/// Exports of one hold with two epochs could let a server that starts late win an election without the later writes.
+void require_in_place_release(const commit::way_back_answer& answer, const std::string& address) {
+  if (!answer.knows_in_place)
+    throw refused(address + " runs release 0.6, which cannot go back in place: upgrade all nodes first");
 }
 
 bool runs_on_export(const server_report& server, const tree::hold& held) {
@@ -32,9 +40,13 @@ std::string why_not_served(const std::vector<server_report>& servers, const tree
       return server.address + " runs standalone: stop it, and list all servers in its zoo.cfg";
     return server.address + " serves other data than the export (zxid " + to_hex(server.zxid) +
            "): stop all servers, move their version-2 folders out of dataDir and dataLogDir, and copy the export to "
-           "each";
+           "each. But if it did start on this hold's export, keep it running, and stop all nodes at once";
   }
-  return "no ZooKeeper server at " + held.servers + " has a leader yet";
+  std::string problems;
+  for (const auto& server : servers)
+    if (!server.problem.empty()) problems += " (" + server.problem + ")";
+  return "no ZooKeeper server reports a leader yet" + problems +
+         ". If one has a leader, run this command again at once, with the right --zookeeper and --zookeeper-tls-ca";
 }
 
 }  // namespace
@@ -57,17 +69,47 @@ bool serves_export(const server_report& server, const tree::hold& held) {
   return (has_quorum || is_only_server) && !server.is_troupe && runs_on_export(server, held);
 }
 
+void require_no_later_writes(const export_site& site, const commit::way_back_answer& now) {
+  if (site.newest_log() <= now.zxid) return;
+  throw refused("ZooKeeper has logged transactions in " + site.name() + " that the nodes lack (from " +
+                to_hex(site.newest_log()) + "; the nodes are at " + to_hex(now.zxid) +
+                "). If it has served the export, stay with ZooKeeper, and stop all nodes. To discard those "
+                "transactions instead, move the version-2 folders away on every machine");
+}
+
+bool withdraw_outdated(export_site& site, const commit::way_back_answer& now) {
+  const auto mark = site.mark();
+  if (!mark || now.zxid < mark->hold || (now.hold && now.hold->began == mark->hold)) return false;
+  // The second case is a folder from which the nodes were imported again.
+  if (site.newest_log() >= mark->zxid || now.zxid >= mark->zxid) return false;
+  site.withdraw(*mark);
+  return true;
+}
+
+std::string way_back::find_successor(const std::string& address) {
+  const auto server = env_.ask_successor(address);
+  if (server.mode.empty() || server.is_troupe) return {};
+  return "ZooKeeper serves at " + address + ", with the zxid " + to_hex(server.zxid);
+}
+
 commit::way_back_answer way_back::ask(const commit::way_back_order& order, waiting& wait,
                                       const std::string& consequence) {
   const auto addresses = env_.node_addresses();
   if (addresses.empty()) throw refused("name the nodes with --server or --config-file");
   for (;;) {
     std::string problems;
+    std::string successor;
     for (std::size_t tried = 0; tried < addresses.size(); ++tried) {
       const auto& address = addresses[node_];
       try {
+        // ZooKeeper would take an order for a malformed handshake, and log a part of its credentials.
+        if (const auto found = tried != 0 || !has_surveyed_ ? find_successor(address) : ""; !found.empty()) {
+          successor = found;
+          throw unreachable(found);
+        }
         auto answer = env_.ask_node(address, order);
         if (!answer.refusal.empty()) throw refused(address + ": " + answer.refusal);
+        if (order.servers == tree::servers_in_place) require_in_place_release(answer, address);
         if (answer.has_leader) return answer;
         problems += " (" + address + ": has no leader)";
       } catch (const unreachable& e) {
@@ -75,13 +117,68 @@ commit::way_back_answer way_back::ask(const commit::way_back_order& order, waiti
       }
       node_ = (node_ + 1) % addresses.size();
     }
+    if (!has_surveyed_ && !successor.empty())
+      throw refused("it is too late to export or cancel: " + successor +
+                    ". If that is at least the export's zxid, replace this node too: ZooKeeper copies the data from "
+                    "its leader. Otherwise it serves old data: stop it at once");
     wait.because("no node of release 0.6 or later answers and has a leader" + problems, consequence);
   }
 }
 
 commit::way_back_answer way_back::survey() {
   waiting wait(options_);
-  return ask({}, wait, "This run has changed nothing. Without a quorum, stop the nodes and use `troupe export`.");
+  auto now =
+      ask({}, wait,
+          "This run has changed nothing. If ZooKeeper has replaced at least half of the voters, each with the export, "
+          "replace this node too. Otherwise restore the quorum, or stop the nodes and use `troupe export`.");
+  has_surveyed_ = true;
+  return now;
+}
+
+/// A node that is down is checked when the command runs on its machine.
+void way_back::require_in_place_support() {
+  for (const auto& address : env_.node_addresses()) {
+    try {
+      if (find_successor(address).empty()) require_in_place_release(env_.ask_node(address, {}), address);
+    } catch (const unreachable& e) {
+      options_.report(std::string("A node does not answer (") + e.what() + "). Its machine needs the export too.");
+    }
+  }
+}
+
+bool way_back::names_the_nodes(const std::string& servers) {
+  const auto nodes = env_.node_addresses();
+  const auto listed = parse_client_ports(servers);
+  const auto own = std::ranges::count_if(listed, [&](const endpoint& port) {
+    return std::ranges::find(nodes, port.text()) != nodes.end() || env_.ask_successor(port.text()).is_troupe;
+  });
+  if (own == 0) return false;
+  if (own == std::ssize(listed) && listed.size() >= nodes.size()) return true;
+  throw refused(
+      "--zookeeper has addresses of Troupe nodes, but is not the list of all nodes. If ZooKeeper is to take the nodes' "
+      "own addresses, give --in-place instead");
+}
+
+bool way_back::is_assumed_stopped(const std::string& address) const {
+  return std::ranges::find(stopped_, address) != stopped_.end();
+}
+
+std::optional<endpoint> way_back::find_listener(const std::string& servers) {
+  std::optional<endpoint> listener;
+  std::string problems;
+  std::string unknown;
+  for (const auto& port : parse_client_ports(servers)) {
+    const auto state = env_.probe_port(port);
+    if (state.is == port_state::kind::listens && !listener) listener = port;
+    if (state.is != port_state::kind::unknown || is_assumed_stopped(port.text())) continue;
+    problems += " (" + port.text() + ": " + state.error + ")";
+    append_item(unknown, ",", port.text());
+  }
+  if (listener || unknown.empty()) return listener;
+  throw refused("cannot tell whether ZooKeeper runs" + problems +
+                ". If an address is wrong, run `troupe migrate back` with the right --zookeeper. If you know that no "
+                "server runs there, add --assume-stopped=" +
+                unknown);
 }
 
 void way_back::check(const commit::way_back_answer& surveyed, const std::string& servers) {
@@ -89,16 +186,29 @@ void way_back::check(const commit::way_back_answer& surveyed, const std::string&
     throw refused("the ensemble is at feature level " + std::to_string(surveyed.level) + ", and the hold needs " +
                   std::to_string(tree::hold_level) +
                   ": start all members with this release and without `max-feature-level`, or use `troupe export`");
-  if (const auto listener = env_.find_listener(servers))
-    throw refused("a server listens at " + listener->text() +
-                  ". If it is ZooKeeper, stop it first. If ZooKeeper is to take the nodes' own ports, stop the nodes "
-                  "and use `troupe export`");
+  const auto& held = surveyed.hold;
+  if (held && held->servers == servers) return;
+  // Two ZooKeeper ensembles could start on the same export.
+  if (held && (held->is_in_place() || servers == tree::servers_in_place))
+    throw refused("the present hold is for ZooKeeper at " +
+                  (held->is_in_place() ? "the nodes' own addresses" : held->servers) +
+                  ": go on with that, or run this command with --cancel first");
+  if (servers == tree::servers_in_place) return require_in_place_support();
+  if (const auto listener = find_listener(servers); listener && !held)
+    throw refused(
+        "a server listens at " + listener->text() +
+        ". If it is ZooKeeper, stop it first. If ZooKeeper is to take the nodes' own addresses, give --in-place");
 }
 
 tree::hold way_back::hold(const std::string& servers) {
+  // Runs on several machines take the hold from each other, so each looks for its own turn soon after its order.
+  const std::chrono::milliseconds commit_time(static_cast<int>(5 + run_ % 20));
   for (waiting wait(options_);; wait.because("the hold is not committed yet", hold_may_remain)) {
-    const auto now = ask({.what = back_order::hold, .run = run_, .servers = servers}, wait, hold_may_remain);
-    if (now.hold && (now.hold->run == run_ || now.hold->has_returned)) return *now.hold;
+    for (const auto what : {back_order::hold, back_order::status, back_order::status}) {
+      const auto now = ask({.what = what, .run = run_, .servers = servers}, wait, hold_may_remain);
+      if (now.hold && (now.hold->run == run_ || now.hold->has_returned)) return *now.hold;
+      options_.clock.pause(commit_time);
+    }
   }
 }
 
@@ -106,18 +216,35 @@ std::vector<std::string> way_back::read_pages(const tree::hold& held) {
   std::vector<std::string> pages;
   for (waiting restarts(options_);;) {
     waiting wait(options_);
-    auto now = ask({.what = back_order::page, .run = run_, .page = pages.size()}, wait, hold_may_remain);
+    auto now =
+        ask({.what = back_order::page, .run = run_, .zxid = held.began, .page = pages.size()}, wait, hold_may_remain);
     require_same_hold(now, held);
-    if (now.hold && now.hold->changed > held.changed && now.hold->run != run_)
+    if (!held.is_in_place() && now.hold && now.hold->changed > held.changed && now.hold->run != run_)
       throw refused("another run of `troupe migrate back` has taken over the hold: go on with that one");
-    if (now.page.empty()) {
+    if (now.page.empty() || now.zxid < held.began) {
       pages.clear();
-      restarts.because("the node has lost its place in the export", hold_may_remain);
+      restarts.because("the node has lost its place in the export, or sends it to another run", hold_may_remain);
       continue;
     }
     pages.push_back(std::move(now.page));
     if (now.is_last_page) return pages;
   }
+}
+
+void way_back::export_to(export_site& site, const tree::hold& held) {
+  const zookeeper::export_mark mark{held.began, held.export_zxid()};
+  if (site.mark() != mark) {
+    const auto pages = read_pages(held);
+    const commit::way_back_answer exported{.zxid = held.changed, .hold = held};
+    require_no_later_writes(site, exported);
+    withdraw_outdated(site, exported);
+    site.place(mark, pages);
+  }
+  // Somebody may have cancelled while the files were written.
+  waiting wait(options_);
+  const auto now = ask({}, wait, hold_may_remain);
+  withdraw_outdated(site, now);
+  require_same_hold(now, held);
 }
 
 void way_back::await_return(const tree::hold& held) {
@@ -137,24 +264,49 @@ void way_back::await_return(const tree::hold& held) {
   }
 }
 
+bool way_back::answers_as_node(const std::string& address, std::string& problem) try {
+  env_.ask_node(address, {});
+  return true;
+} catch (const unreachable& e) {
+  problem += std::string(" (") + e.what() + ")";
+  return false;
+}
+
+/// A machine that is being swapped has a closed port, so only a node's answer shows that the swap has not begun there.
+void way_back::require_all_nodes() {
+  std::string problems;
+  std::string missing;
+  for (const auto& address : env_.node_addresses()) {
+    if (const auto successor = find_successor(address); !successor.empty())
+      throw refused("it is too late to cancel: " + successor + ". Replace the remaining nodes too");
+    if (!is_assumed_stopped(address) && !answers_as_node(address, problems)) append_item(missing, ",", address);
+  }
+  if (missing.empty()) return;
+  throw refused("cannot cancel, because ZooKeeper may have replaced a node" + problems +
+                ". Stop ZooKeeper there, and start the node. If that machine is down and will not start ZooKeeper, add "
+                "--assume-stopped=" +
+                missing);
+}
+
 void way_back::check_cancel(const tree::hold& held) {
   if (held.has_returned)
     throw refused(
-        "it is too late to cancel: ZooKeeper has served the export, and may have later writes. To use Troupe "
-        "again, migrate from ZooKeeper");
-  if (const auto listener = env_.find_listener(held.servers))
+        "it is too late to cancel: ZooKeeper has served the export, and may have later writes. To use Troupe again, "
+        "migrate from ZooKeeper");
+  if (held.is_in_place()) return require_all_nodes();
+  if (const auto listener = find_listener(held.servers))
     throw refused("cannot cancel, because a server listens at " + listener->text() +
                   ". Stop all ZooKeeper servers first, unless they have served the export");
 }
 
-void way_back::cancel(const tree::hold& held) {
+commit::way_back_answer way_back::cancel(const tree::hold& held) {
   const std::string unknown =
       "The cancel may still take effect, so do not start ZooKeeper before you have run `troupe migrate back` again.";
   for (waiting wait(options_);; wait.because("the cancel is not committed yet", unknown)) {
     check_cancel(held);
-    const auto now = ask({.what = back_order::cancel, .zxid = held.changed}, wait, unknown);
+    auto now = ask({.what = back_order::cancel, .zxid = held.changed}, wait, unknown);
     if (now.zxid <= held.changed || (now.hold && now.hold->changed == held.changed)) continue;
-    if (!now.hold) return;
+    if (!now.hold) return now;
     check_cancel(*now.hold);
     throw refused("another run of `troupe migrate back` has taken over the hold: stop that run, and cancel again");
   }

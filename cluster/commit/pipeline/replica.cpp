@@ -24,7 +24,7 @@ void replica::apply(zxid_t zxid, wire::Transaction::Reader transaction, std::vec
 void replica::update_hold() {
   hold_ = tree::find_hold(*db_);
   held_members_.clear();
-  if (!hold_) return;
+  if (!hold_ || hold_->is_in_place()) return;
   std::string_view own = configured_members_;
   if (const auto* config = db_->find(members::config_path); own.empty() && config != nullptr)
     own = db_->data_of(*config);

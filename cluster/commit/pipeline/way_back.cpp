@@ -16,7 +16,8 @@ bool way_back::take_order(connection& client, std::string_view frame, effects& f
   if (!authentication_.log_in_for_order(client, order->scheme, order->secret, fx)) {
     answer.refusal =
         "only a superuser may run this command: give --auth with the password of `super-digest`, or a --config-file "
-        "with `peer-secret`";
+        "with `peer-secret`. If the nodes have neither, set `super-digest` (in zoo.cfg: "
+        "DigestAuthenticationProvider.superDigest), and restart one node at a time";
   } else if (service_.mirrors) {
     answer.refusal =
         "the nodes still mirror ZooKeeper, which has all writes: move the clients back, and stop the nodes";
@@ -40,7 +41,7 @@ void way_back::submit(way_back_order order, effects& fx) {
 void way_back::add_page(const way_back_order& order, way_back_answer& answer) {
   // A page of this size takes a few milliseconds.
   constexpr std::size_t page_bytes = std::size_t{512} << 10;
-  if (!answer.hold || answer.hold->run != order.run) return;
+  if (!answer.hold || (answer.hold->run != order.run && answer.hold->began != order.zxid)) return;
   if (order.page == 0) {
     pages_ = {};
     exporting_run_ = order.run;

@@ -2,13 +2,16 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 
-#include "cluster/status/commands.hpp"
+#include "base/hex.hpp"
 #include "persistence/store/medium.hpp"
 #include "persistence/store/new_file.hpp"
 #include "persistence/zookeeper/layout.hpp"
 #include "tools/commands/common/common_options.hpp"
+#include "tools/commands/data/local_export_site.hpp"
+#include "tools/commands/data/way_back_text.hpp"
 #include "tools/commands/data/zookeeper_export.hpp"
 #include "tools/migration/system_environment.hpp"
 
@@ -34,17 +37,33 @@ bool confirm_way_back(const way_back_options& o, const char* question) {
   return true;
 }
 
-void cancel_way_back(migration::way_back& steps, const std::optional<tree::hold>& held, const way_back_options& o) {
-  if (!held) {
-    std::cout << "The ensemble has no hold.\n";
-    return;
+void print_step(const std::string& line) { std::cout << line << std::endl; }
+
+void cancel_way_back(migration::way_back& steps, commit::way_back_answer now, const way_back_options& o) {
+  const auto held = now.hold;
+  std::optional<local_export_site> site;
+  if (!o.zookeeper_dirs.empty() && zookeeper::read_export_mark(o.zookeeper_dirs.front())) {
+    site.emplace(o.zookeeper_dirs);
+    migration::require_no_later_writes(*site, now);
+    if (!o.is_dry_run) site->folders().lock();
   }
-  steps.check_cancel(*held);
-  std::cout << "No server accepts connections at " << held->servers
-            << ". Cancel only if ZooKeeper has never run on the export, and will not start by itself.\n";
-  if (!confirm_way_back(o, "Let Troupe accept writes again?")) return;
-  steps.cancel(*held);
-  std::cout << "The hold is cancelled, and Troupe accepts writes. Delete the export and its copies: it is outdated.\n";
+  if (held) {
+    steps.check_cancel(*held);
+    std::cout << (held->is_in_place() ? "No node was found replaced"
+                                      : "No server accepts connections at " + held->servers)
+              << ". Cancel only if ZooKeeper has never run on the export, and will not start by itself.\n";
+    if (!confirm_way_back(o, "Let Troupe accept writes again?")) return;
+    now = steps.cancel(*held);
+    std::cout
+        << "The hold is cancelled, and Troupe accepts writes. "
+        << (held->is_in_place()
+                ? "Do not start ZooKeeper. Run this command beside every node that has the export, to remove it.\n"
+                : "Delete the export and its copies: it is outdated.\n");
+  } else {
+    std::cout << "The ensemble has no hold.\n";
+  }
+  if (site && !o.is_dry_run && migration::withdraw_outdated(*site, now))
+    std::cout << "The outdated export is removed from " << site->name() << ", which is as it was before.\n";
 }
 
 /// Finds what would fail only after the writes have stopped. An earlier export of the same hold may be written again.
@@ -58,78 +77,116 @@ void check_export_directory(const way_back_options& o, const std::optional<tree:
   const persistence::new_file trial(o.into / "version-2" / "currentEpoch");
 }
 
-void print_way_back_plan(const commit::way_back_answer& now, const way_back_options& o) {
-  std::cout
-      << "The ensemble has " << counted(now.znodes, "znode") << " and " << counted(now.sessions, "session")
-      << ". The plan:\n"
-      << "  1. The nodes hold all writes and new sessions. They answer pings and reads, and no session expires.\n"
-      << "  2. This command exports the data to " << o.into.string() << ".\n"
-      << "  3. You start ZooKeeper on the export, at " << o.servers << ".\n"
-      << "  4. The nodes disconnect their clients for good. Until step 3, --cancel ends the hold; no timeout does.\n"
-      << "Prepare this first, because writes wait from step 1 to step 4:\n"
-      << "  - The clients' connect strings must also lead to ZooKeeper's servers.\n"
-      << "  - Keep nodes that are down from starting: they do not learn of the hold, and `troupe recover` would revive "
-         "them.\n"
-      << "  - On each server, move the old version-2 folder out of dataDir and dataLogDir.\n"
-      << "  - After a cut-over by reconfig, put ZooKeeper's own servers back into each zoo.cfg.\n";
+void check_export_site(local_export_site& site, const commit::way_back_answer& now, const way_back_options& o) {
+  if (o.are_dirs_of_zoo_cfg && !site.folders().is_used())
+    throw usage_error(site.name() +
+                      " has no folder version-2, so ZooKeeper may look for its data elsewhere. Name its dataDir, and "
+                      "its dataLogDir if it has one: --set='zookeeper-dirs=[\"DATA-DIR\", \"LOG-DIR\"]'");
+  site.folders().check();
+  migration::require_no_later_writes(site, now);
+  const auto mark = site.mark();
+  if (!mark || !now.hold || mark->hold != now.hold->began) site.require_stopped();
+  if (!mark && site.newest_log() == 0 && zookeeper::holds_zookeeper(site.folders().data_dir()))
+    complain("no transaction log was found for " + site.name() +
+             ". If ZooKeeper has a dataLogDir that `zookeeper-dirs` lacks, move its version-2 away");
+  if (!o.is_dry_run) site.folders().lock();
 }
 
-void print_start_commands(const std::filesystem::path& into, const std::string& servers) {
-  std::cout << "Copy the export to every server, and only then start them. With the dataDir /var/lib/zookeeper:\n";
-  const auto ports = migration::parse_client_ports(servers);
-  for (const auto& server : ports)
-    std::cout << "  rsync -a --chown=zookeeper: " << status::shell_word((into / "version-2").string()) << " "
-              << status::shell_word(server.text().substr(0, server.text().rfind(':')) + ":/var/lib/zookeeper/") << "\n";
-  for (const auto& server : ports)
-    std::cout << "  ssh " << status::shell_word(server.host)
-              << " 'systemctl unmask zookeeper && systemctl enable --now zookeeper'\n";
+/// Returns nothing if the command has no more to do.
+std::optional<tree::hold> hold_writes(migration::way_back& steps, const commit::way_back_answer& now,
+                                      const way_back_options& o) {
+  if (now.hold) print_step("The ensemble holds its writes already.");
+  if ((!now.hold || o.is_dry_run) && !confirm_way_back(o, "Hold all writes now?")) return {};
+  auto held = steps.hold(o.servers);
+  if (held.has_returned) {
+    print_step(has_returned_text);
+    return {};
+  }
+  if (now.hold && now.hold->began != held.began)
+    complain("the earlier hold was cancelled meanwhile, so its export is outdated");
+  if (!now.hold) print_step("The ensemble holds its writes.");
+  return held;
+}
+
+void export_hold_into(const std::filesystem::path& directory, migration::way_back& steps, const tree::hold& held) {
+  const auto pages = steps.read_pages(held);
+  write_zookeeper_files(directory, held.export_zxid(), held.export_epoch,
+                        [&](const auto& piece) { return zookeeper::write_snapshot(pages, piece); });
+}
+
+void go_back_in_place(migration::way_back_environment& env, migration::way_back& steps,
+                      const commit::way_back_answer& now, const way_back_options& o) {
+  std::optional<local_export_site> site;
+  if (o.into.empty())
+    check_export_site(site.emplace(o.zookeeper_dirs), now, o);
+  else
+    check_export_directory(o, now.hold);
+  if (!now.hold) print_in_place_plan(now, o);
+  const auto held = hold_writes(steps, now, o);
+  if (!held) return;
+  const auto name = "The export " + to_hex(held->export_zxid());
+  if (site) {
+    steps.export_to(*site, *held);
+    print_step(name + " is in place in " + site->name() + ". Its owner is " + site->owner() +
+               "; ZooKeeper must be able to write there.");
+  } else {
+    export_hold_into(o.into, steps, *held);
+    print_step(
+        name +
+        " is not in place yet: empty version-2 in ZooKeeper's dataDir and dataLogDir, and copy it into the first.");
+  }
+  print_in_place_steps(!o.lists_nodes && env.node_addresses().size() == 1);
+}
+
+void go_back_elsewhere(migration::way_back_environment& env, migration::way_back& steps,
+                       const commit::way_back_answer& now, const way_back_options& o) {
+  // The directory may be the dataDir of a server that has started meanwhile.
+  const auto listens = [&](const endpoint& port) {
+    return env.probe_port(port).is == migration::port_state::kind::listens;
+  };
+  const bool exports = !o.into.empty() && !(zookeeper::holds_zookeeper(o.into) && now.hold &&
+                                            std::ranges::any_of(migration::parse_client_ports(o.servers), listens));
+  if (exports) check_export_directory(o, now.hold);
+  if (!now.hold) print_way_back_plan(now, o);
+  const auto held = hold_writes(steps, now, o);
+  if (!held) return;
+  if (exports) {
+    export_hold_into(o.into, steps, *held);
+    print_start_commands(o.into, o.servers);
+  }
+  if (o.no_wait) {
+    print_step(
+        "The nodes ask ZooKeeper without TLS. If they cannot, run this command without --no-wait before you start it, "
+        "or two clients may hold one lock.");
+    return print_step("The hold lasts until ZooKeeper serves the export, or until you run this command with --cancel.");
+  }
+  print_step("Waiting for ZooKeeper. The hold outlasts this command; to stay with Troupe, run it with --cancel.");
+  steps.await_return(*held);
+  print_step(has_returned_text);
 }
 
 }  // namespace
 
-void migrate_back(migration::way_back_environment& env, const way_back_options& o) try {
+void migrate_back(migration::way_back_environment& env, way_back_options o) try {
   constexpr std::size_t max_list_bytes = 700;  // The order must fit the first frame of a connection.
   if (!o.servers.empty() && (migration::parse_client_ports(o.servers).empty() || o.servers.size() > max_list_bytes))
     throw usage_error(
         "migrate back: --zookeeper must be a list of HOST:PORT without blanks, of at most 700 characters");
   migration::system_timer clock;
-  const auto print = [](const std::string& line) { std::cout << line << std::endl; };
-  const migration::cut_over_options options{clock, std::chrono::seconds(o.timeout_s), false, print};
-  migration::way_back steps(env, options, persistence::system_medium().fresh_id());
+  const migration::cut_over_options options{clock, std::chrono::seconds(o.timeout_s), false, print_step};
+  migration::way_back steps(env, options, persistence::system_medium().fresh_id(), o.stopped);
   const auto now = steps.survey();
-  if (o.cancels) return cancel_way_back(steps, now.hold, o);
-  if (now.hold && now.hold->has_returned) return print(has_returned_text);
+  if (o.cancels) return cancel_way_back(steps, now, o);
+  if (now.hold && now.hold->has_returned) return print_step(has_returned_text);
+  if (o.is_in_place || steps.names_the_nodes(o.servers)) o.servers = tree::servers_in_place;
+  if (o.servers.empty() && now.hold) o.servers = now.hold->servers;
+  steps.check(now, o.servers);
+  if (o.servers == tree::servers_in_place) return go_back_in_place(env, steps, now, o);
   if (!now.hold && (o.servers.empty() || o.into.empty()))
     throw usage_error(
-        "migrate back: the ensemble has no hold. To begin one, give ZooKeeper's client ports in --zookeeper, and an "
-        "empty directory for the export in --into");
-  const auto servers = o.servers.empty() && now.hold ? now.hold->servers : o.servers;
-  if (!now.hold) steps.check(now, servers);
-  // The directory may be the dataDir of a server that has started meanwhile.
-  const bool exports =
-      !o.into.empty() && !(zookeeper::holds_zookeeper(o.into) && now.hold && env.find_listener(servers));
-  if (exports) check_export_directory(o, now.hold);
-  if (now.hold)
-    print("The ensemble holds its writes already.");
-  else
-    print_way_back_plan(now, o);
-  if ((!now.hold || o.is_dry_run) && !confirm_way_back(o, "Hold all writes now?")) return;
-  const auto held = steps.hold(servers);
-  if (held.has_returned) return print(has_returned_text);
-  if (now.hold && now.hold->began != held.began)
-    complain("the earlier hold was cancelled meanwhile, so its export is outdated");
-  if (!now.hold) print("The ensemble holds its writes.");
-  if (exports) {
-    const auto pages = steps.read_pages(held);
-    write_zookeeper_files(o.into, held.export_zxid(), held.export_epoch,
-                          [&](const auto& piece) { return zookeeper::write_snapshot(pages, piece); });
-    print_start_commands(o.into, servers);
-  }
-  if (o.no_wait)
-    return print("The hold lasts until ZooKeeper serves the export, or until you run this command with --cancel.");
-  print("Waiting for ZooKeeper. The hold outlasts this command; to stay with Troupe, run it with --cancel.");
-  steps.await_return(held);
-  print(has_returned_text);
+        "migrate back: the ensemble has no hold. To begin one, give --in-place if ZooKeeper is to take the nodes' "
+        "addresses. Otherwise give its client ports in --zookeeper, and an empty directory for the export in --into");
+  go_back_elsewhere(env, steps, now, o);
 } catch (const migration::refused& e) {
   throw usage_error(e.what());
 }

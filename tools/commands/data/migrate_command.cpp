@@ -4,15 +4,18 @@
 #include <iostream>
 #include <memory>
 
+#include "actors/config/listen_addresses.hpp"
 #include "actors/config/mirror_config.hpp"
 #include "actors/mirror/protocol/recopy.hpp"
 #include "actors/operations/migration/advice.hpp"
 #include "actors/operations/migration/cut_over.hpp"
 #include "actors/zkclient/four_letter_words.hpp"
 #include "base/secret_file.hpp"
+#include "persistence/directory/directory_state.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
+#include "tools/commands/common/network_access.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/migrate_back.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
@@ -210,11 +213,48 @@ int cut_over(const migrate_options& o) try {
   throw usage_error(e.what());
 }
 
+/// The file's members stand in if this user cannot read the data directory.
+std::vector<member_config> known_members(const node_config& config) try {
+  const auto stored = persistence::read_directory(config.data_dir).usable_members(config.membership());
+  if (!stored) return config.members;
+  auto changed = config;
+  changed.take_members(*stored);
+  return changed.members;
+} catch (const persistence::storage_error&) {
+  return config.members;
+}
+
+/// This machine's node first, and then the other members as its data directory knows them.
+migration::remote_way_back way_back_of(const migrate_options& o) {
+  auto options = o.nodes.connection();
+  std::optional<zkclient::word_port> own_port;
+  if (o.nodes.servers.empty() && o.nodes.directory.empty()) {
+    auto config = config_of(o.nodes.node);
+    own_port = port_of(with_known_addresses(config), o.nodes.tls);
+    config.members = known_members(config);
+    std::erase_if(config.members, [&](const auto& member) { return member.id == config.id; });
+    options.servers = own_port->where.text() + "," + member_addresses(config, options);
+  }
+  return {migration::remote_nodes(std::move(options)), std::move(own_port), o.zookeeper.tls};
+}
+
 int return_to_zookeeper(const migrate_options& o) {
-  migration::remote_way_back env(mirror_nodes_of(o), o.zookeeper.tls);
+  if (o.back.no_wait && o.zookeeper.wants_tls())
+    throw usage_error(
+        "migrate back: the nodes cannot ask ZooKeeper over TLS, so only this command can release their clients: leave "
+        "out --no-wait");
+  auto env = way_back_of(o);
   auto options = o.back;
   options.servers = o.zookeeper.servers;
-  migrate_back(env, options);
+  if (const auto& node = o.nodes.node; !node.empty()) {
+    const auto config = config_of(node);
+    const auto names_directories = [](const std::string& setting) { return setting.starts_with("zookeeper-dirs="); };
+    options.zookeeper_dirs = config.zookeeper_dirs;
+    options.are_dirs_of_zoo_cfg = !node.zoo_cfg.empty() && std::ranges::none_of(node.settings, names_directories);
+    options.max_request_bytes = config.max_request_bytes;
+  }
+  options.lists_nodes = !o.nodes.servers.empty();
+  migrate_back(env, std::move(options));
   return 0;
 }
 
@@ -333,11 +373,18 @@ void add_migrate_cutover(CLI::App& parent, migrate_options& o) {
 }
 
 CLI::App* add_migrate_back(CLI::App& parent, migrate_options& o) {
-  auto* command = parent.add_subcommand("back",
-                                        "Returns to ZooKeeper: holds all writes, exports the data, and releases the\n"
-                                        "clients when ZooKeeper serves it. It can be interrupted and run again.");
+  auto* command =
+      parent.add_subcommand("back",
+                            "Returns to ZooKeeper with all sessions: holds all writes, and exports the data.\n"
+                            "It can be interrupted and run again.");
   o.nodes.add_to(*command);
   add_zookeeper_options(*command, o.zookeeper);
+  command->add_flag("--in-place", o.back.is_in_place, "ZooKeeper takes the nodes' addresses; run it beside every node")
+      ->excludes("--zookeeper");
+  command
+      ->add_option("--assume-stopped", o.back.stopped, "addresses that do not answer, and at which no ZooKeeper runs")
+      ->type_name("HOST:PORT,...")
+      ->delimiter(',');
   command->add_option("--into", o.back.into, "an empty directory for the export")->type_name("DIR");
   command->add_flag("--no-wait", o.back.no_wait, "exits after the export, and does not wait for ZooKeeper");
   command->add_flag("--cancel", o.back.cancels, "ends the hold, unless ZooKeeper has been started")

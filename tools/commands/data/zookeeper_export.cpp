@@ -10,7 +10,7 @@
 namespace troupe::tools {
 
 void write_zookeeper_files(const std::filesystem::path& directory, zxid_t zxid, epoch_t epoch,
-                           const snapshot_source& source) {
+                           const snapshot_source& source, const std::filesystem::path& destination) {
   const auto folder = directory / "version-2";
   std::filesystem::create_directories(folder);
   const auto name = folder / ("snapshot." + to_hex(zxid).substr(2));
@@ -28,7 +28,8 @@ void write_zookeeper_files(const std::filesystem::path& directory, zxid_t zxid, 
     file.finish();
   }
   snapshot.finish();
-  std::cout << name.string() << ": " << counted(counts.znodes, "znode") << ", " << counted(counts.sessions, "session")
+  const auto shown = destination.empty() ? name : destination / "version-2" / name.filename();
+  std::cout << shown.string() << ": " << counted(counts.znodes, "znode") << ", " << counted(counts.sessions, "session")
             << "\n";
   if (counts.ttls != 0)
     complain(counted(counts.ttls, "znode") +
