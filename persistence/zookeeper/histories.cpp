@@ -41,12 +41,18 @@ void for_each_logged(const fs::path& file, const Take& take) try {
                       "; leave this server out if the others are a majority of the voters");
 }
 
+zxid_t last_zxid_in(const std::vector<numbered_file>& logs) {
+  zxid_t last = 0;
+  // A server that was killed may have left its newest log without a transaction.
+  for (auto log = logs.rbegin(); log != logs.rend() && last == 0; ++log)
+    for_each_logged(log->path, [&](zxid_t zxid, std::string_view) { last = zxid; });
+  return last;
+}
+
 server_history history_of(const server_files& files) {
   const auto listed = list_files(files);
   server_history out{files, read_server_id(listed.folder), read_epochs(listed.folder), 0};
-  // A server that was killed may have left its newest log without a transaction.
-  for (auto log = listed.logs.rbegin(); log != listed.logs.rend() && out.last_zxid == 0 && !files.without_log; ++log)
-    for_each_logged(log->path, [&](zxid_t zxid, std::string_view) { out.last_zxid = zxid; });
+  if (!files.without_log) out.last_zxid = last_zxid_in(listed.logs);
   if (!listed.snapshots.empty()) out.last_zxid = std::max(out.last_zxid, listed.snapshots.back().zxid);
   out.epochs.current = std::max(out.epochs.current, epoch_of(out.last_zxid));
   out.epochs.accepted = std::max(out.epochs.accepted, out.epochs.current);
@@ -61,6 +67,8 @@ void refuse_same_server(const server_history& one, const server_history& other) 
 }
 
 }  // namespace
+
+zxid_t last_logged_zxid(const fs::path& directory) { return last_zxid_in(list_files({directory, {}}).logs); }
 
 std::vector<server_history> rank_histories(const std::vector<server_files>& servers) {
   std::vector<server_history> out;

@@ -22,6 +22,9 @@ struct server_history {
 /// The newest history first: by the current epoch, then by the last zxid. Refuses a server that is given twice.
 std::vector<server_history> rank_histories(const std::vector<server_files>&);
 
+/// The last transaction in the logs of this dataDir or dataLogDir, which must have one.
+zxid_t last_logged_zxid(const std::filesystem::path& directory);
+
 /// The highest epoch in which one of the servers may have written. A new leader needs a higher one.
 epoch_t highest_epoch(const std::vector<server_history>&);
 

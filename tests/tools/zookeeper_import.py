@@ -336,6 +336,17 @@ class SeveralServers(ZooCfgTest):
             node.kill()
             node.wait()
 
+    def test_a_copy_from_before_the_stop_is_not_served_but_an_uncommitted_proposal_does_not_count(self):
+        self.server(1, 1, b"/a", b"/later")
+        own, port = self.dir / "data-1/troupe", harness.free_ports(1)
+        self.assertEqual(harness.run("import", self.server(2, 1, b"/a"), f"--into={own}")[0], 0)
+        node = self.start_node(1, port, "")
+        self.assertEqual(node.wait(harness.PATIENCE_S), 2)
+        self.assertIn("from 0x100000001 to 0x100000002", node.log.read_text())
+        shutil.rmtree(own)
+        self.assertEqual(harness.run("import", self.server(3, 2, b"/a"), f"--into={own}")[0], 0)
+        self.wait_until_serving(self.start_node(1, port, ""), port)
+
     def test_a_node_that_began_without_zookeepers_files_notices_a_log_but_not_a_snapshot(self):
         folder, port = self.dir / "data-1/version-2", harness.free_ports(1)
         for written in None, "snapshot.900000000":
