@@ -167,6 +167,7 @@ struct NodeEntry {
   report @6 :NodeReport;
   reportAgeMs @7 :Int64;
   deployed @8 :Deployment;
+  cause @9 :UInt8 = 255;  # The default stands for a release up to 0.6, which sends only the text.
 }
 
 struct FindingAge {

@@ -690,7 +690,7 @@ bool ensemble::shake_hands(node& a, node& b) {
 
 void ensemble::pass_on_news(node& n) {
   const auto news = n.port->take_news();
-  for (const auto& [peer, problem] : news.mismatches) n.stats->contacts.set_problem(peer, problem);
+  for (const auto& [peer, said] : news.mismatches) n.stats->contacts.set_problem(peer, said.error, said.cause);
   if (news.fenced) {
     world_.count("node fenced");
     if (belongs(n.id))

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "actors/config/listen_addresses.hpp"
-#include "cluster/members/mismatch.hpp"
 
 namespace troupe::sim {
 
@@ -59,9 +58,9 @@ bool peer_port::greet(peer_port& acceptor, std::int64_t now_ms) {
   // As port_mover::take_expected_address.
   if (file_.peer_address && file_.peer_address->port == ours.said.expects_us_at.port)
     listening_.port = ours.said.expects_us_at.port;
-  if (answered.error.starts_with(zab::ensemble_mismatch)) {
+  if (status::is_other_ensemble(ours.said.cause)) {
     foreign_.insert(ours.dialed);
-    news_.mismatches[ours.dialed] = answered.error;
+    news_.mismatches[ours.dialed] = ours.said;
   }
   if (refuses(answered, ours)) {
     joining_ = true;
@@ -75,7 +74,7 @@ bool peer_port::greet(peer_port& acceptor, std::int64_t now_ms) {
 
 void peer_port::join(const peer::handshake& accepted) {
   accepted_[accepted.said.from] = accepted;
-  if (foreign_.erase(accepted.said.from) != 0) news_.mismatches[accepted.said.from] = "";
+  if (foreign_.erase(accepted.said.from) != 0) news_.mismatches[accepted.said.from] = {};
   joining_ = true;
   if (rules_.joins(accepted)) news_.joined_history = true;
   joining_ = false;

@@ -30,7 +30,8 @@ class peer_port {
   struct news {
     bool joined_history = false;
     bool fenced = false;
-    std::map<node_id, std::string> mismatches{};  ///< for the status; empty: that peer is accepted again
+    std::map<node_id, peer::hello_result>
+        mismatches{};  ///< for the status; without an error: that peer is accepted again
   };
   news take_news() { return std::exchange(news_, {}); }
   /// Every host that the node has dialed or tried to listen at.

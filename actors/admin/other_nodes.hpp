@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/status/connection_cause.hpp"
 #include "cluster/status/link_meter.hpp"
 #include "cluster/zab/effects.hpp"
 #include "schema/levels.hpp"
@@ -50,16 +51,19 @@ class peer_contacts {
     endpoint clients{};
     std::string problem{};  ///< why the last connection or attempt has failed
     status::segment_totals segments{};
-    endpoint expects_us_at{};  ///< with `problem`: peer::hello_result::expects_us_at
+    endpoint expects_us_at{};          ///< with `problem`: peer::hello_result::expects_us_at
+    status::connection_cause cause{};  ///< of `problem`
   };
 
   void set_handshake(node_id peer, level_t known_level, const endpoint& clients) {
     const std::lock_guard lock(mutex_);
     contacts_[peer] = {known_level, clients, {}, contacts_[peer].segments};
   }
-  void set_problem(node_id peer, const std::string& problem, const endpoint& expects_us_at = {}) {
+  void set_problem(node_id peer, const std::string& problem, status::connection_cause cause = {},
+                   const endpoint& expects_us_at = {}) {
     const std::lock_guard lock(mutex_);
     contacts_[peer].problem = problem;
+    contacts_[peer].cause = cause;
     contacts_[peer].expects_us_at = expects_us_at;
   }
   void add_segments(node_id peer, const status::segment_totals& more) {

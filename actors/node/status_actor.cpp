@@ -176,6 +176,7 @@ void status_actor::add_links(status::local_state& local, const std::bitset<256>&
     local.contacts.push_back({.id = id,
                               .connected = connected.test(id),
                               .connection_problem = contact.problem,
+                              .cause = contact.cause,
                               .known_level = contact.known_level,
                               .client_address = contact.clients});
   }

@@ -11,7 +11,6 @@
 #include <cstring>
 
 #include "actors/peer/peer_links.hpp"
-#include "cluster/members/mismatch.hpp"
 
 namespace troupe::peer {
 
@@ -97,8 +96,10 @@ void peer_links::connect_to(peer_state& peer, const io::resolved& found) {
   if (name.addresses.empty()) return on_failed(peer.target.id, address, found.error);
   auto& [where, size] = name.addresses[name.dials++ % name.addresses.size()];
   unique_fd fd(::socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!fd || (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&where), size) != 0 && errno != EINPROGRESS))
-    return on_failed(peer.target.id, address, std::strerror(errno));
+  if (!fd || (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&where), size) != 0 && errno != EINPROGRESS)) {
+    const int error = errno;
+    return on_failed(peer.target.id, address, std::strerror(error), cause_of_errno(error));
+  }
   peer.dialling = &adopt(std::move(fd), peer.target.id, address);
   peer.dialling->greeting.dialed_at = peer.target;
   peer.dialling->without_tls = without_tls;
@@ -138,7 +139,7 @@ void peer_links::establish(link& l) {
   to_.commit.send(msg::peer_release{l.peer, true, said.says, said.ensemble, said.clients});
 }
 
-void peer_links::drop(link& l, const std::string& why, bool expected) {
+void peer_links::drop(link& l, const std::string& why, bool expected, status::connection_cause cause) {
   const auto was = std::exchange(l.state, link::phase::gone);
   if (was == link::phase::gone) return;
   if (l.fd)
@@ -149,7 +150,7 @@ void peer_links::drop(link& l, const std::string& why, bool expected) {
   if (was == link::phase::up)
     on_lost(l, why, expected);
   else if (!l.command_answered)
-    on_failed(l.peer, l.greeting.peer_address, why);
+    on_failed(l.peer, l.greeting.peer_address, why, cause);
   auto it = std::find_if(links_.begin(), links_.end(), [&](auto& o) { return o.get() == &l; });
   gone_.push_back(std::move(*it));
   links_.erase(it);
@@ -170,18 +171,23 @@ void peer_links::on_lost(const link& l, const std::string& why, bool expected) {
   events_.add(fmt::format("lost its connection to node {}: {}", l.peer, why));
 }
 
-void peer_links::on_failed(node_id dialed, const std::string& address, const std::string& why) {
+status::connection_cause peer_links::cause_of_errno(int error) {
+  return error == ECONNREFUSED ? status::connection_cause::refused : status::connection_cause::other;
+}
+
+void peer_links::on_failed(node_id dialed, const std::string& address, const std::string& why,
+                           status::connection_cause cause) {
   if (dialed == 0) {
     ++stats_.links_refused;
   } else {
     peers_[dialed].dialling = nullptr;
-    stats_.contacts.set_problem(dialed, why);
+    stats_.contacts.set_problem(dialed, why, cause);
     rules_.dials().on_dial_failed(dialed, loop_.now_ms());
   }
   if (!problems_.is_news(dialed, why, loop_.now_ms())) return;
   const auto what =
       dialed == 0 ? "peer port: closed " + address : fmt::format("cannot connect to node {} ({})", dialed, address);
-  spdlog::log(why.starts_with(zab::ensemble_mismatch) ? spdlog::level::warn : spdlog::level::info, what + ": " + why);
+  spdlog::log(status::is_other_ensemble(cause) ? spdlog::level::warn : spdlog::level::info, what + ": " + why);
 }
 
 }  // namespace troupe::peer

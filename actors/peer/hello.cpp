@@ -9,7 +9,6 @@
 
 #include "actors/peer/admission.hpp"
 #include "cluster/members/membership.hpp"
-#include "cluster/members/mismatch.hpp"
 #include "schema/link.capnp.h"
 
 namespace troupe::peer {
@@ -111,16 +110,26 @@ void check_ensemble(const options& o, wire::Hello::Reader h, hello_result& out) 
   if (theirs != ours && !may_give_way) {
     const auto names = fmt::format("belongs to ensemble '{}', but this node belongs to '{}'", harmless(theirs), ours);
     out.mismatch =
-        fmt::format("{}: node {} {}{}{}", zab::ensemble_mismatch, h.getFrom(), names,
-                    kinship_text(o.history, out.history), h.getEnsembleId() == 0 ? zab::peer_has_not_served : "");
-    if (!would_join(o, out)) out.error = out.another_mark ? out.mismatch : names;
+        fmt::format("ensemble id mismatch: node {} {}{}{}", h.getFrom(), names, kinship_text(o.history, out.history),
+                    h.getEnsembleId() == 0 ? ". That node has not served with this data" : "");
+    if (would_join(o, out)) return;
+    if (out.another_mark)
+      out.refuse_for_mark();
+    else
+      out.error = names;
   } else if (o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
     out.another_ensemble = true;
+    out.cause = status::connection_cause::other_ensemble_id;
     out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);
   }
 }
 
 }  // namespace
+
+void hello_result::refuse_for_mark() {
+  error = mismatch;
+  cause = ensemble_id == 0 ? status::connection_cause::unserved_restore_id : status::connection_cause::other_restore_id;
+}
 
 shared_bytes make_hello(const options& o, node_id to, level_t level, const secret_words& secret) {
   capnp::MallocMessageBuilder message;

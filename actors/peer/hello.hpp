@@ -5,6 +5,7 @@
 #include <string>
 
 #include "actors/peer/options.hpp"
+#include "cluster/status/connection_cause.hpp"
 #include "schema/bytes.hpp"
 
 namespace troupe::peer {
@@ -41,7 +42,9 @@ struct hello_result {
   endpoint expects_us_at{};  ///< the peer refuses this node unless it answers there; port 0: it does not
   endpoint expected_at{};    ///< likewise, this node refuses the peer
   std::uint64_t ensemble_id = 0;
+  status::connection_cause cause{};  ///< of `error`
 
+  void refuse_for_mark();
   /// A dialer that is refused for one of these reasons gets our Hello all the same, so that it can log the reason, too.
   bool refusal_is_answered() const {
     return peer_too_old || another_mark || another_ensemble || wrong_id || expected_at.port != 0;

@@ -83,9 +83,10 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   bool watch(link&, std::uint32_t events);  ///< false: the kernel has no room for it, and it is dropped
   void establish(link&);
   /// An expected end is routine, and is not logged as a warning. Without `why` this node has closed it on purpose.
-  void drop(link&, const std::string& why, bool expected = false);
+  void drop(link&, const std::string& why, bool expected = false, status::connection_cause = {});
   void on_lost(const link&, const std::string& why, bool expected);
-  void on_failed(node_id dialed, const std::string& address, const std::string& why);
+  void on_failed(node_id dialed, const std::string& address, const std::string& why, status::connection_cause = {});
+  static status::connection_cause cause_of_errno(int);
 
   // ---- securing.cpp: TLS, before the first Hello
   /// For a connection that the peer has dialed, whose first bytes have arrived. False: it is not to be read now.

@@ -261,7 +261,7 @@ std::string peer_rules::joining_objection(handshake& state, std::int64_t now_ms)
   const auto* listed = find_member(options_.members, said.from);
   if (listed == nullptr) listed = find_member(options_.configured, said.from);
   if (!should_leave(ours, theirs)) {
-    said.error = said.mismatch;
+    said.refuse_for_mark();
   } else if (listed != nullptr && recent_answers(said.mark, now_ms).empty()) {
     dialer_.call_back(said.from, now_ms);
     said.error = fmt::format(

@@ -33,7 +33,7 @@ void peer_links::on_connected(link& l) {
   socklen_t size = sizeof error;
   ::getsockopt(l.fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
   const bool open = l.without_tls || !options_.certificates;
-  if (error) return drop(l, std::strerror(error));
+  if (error != 0) return drop(l, std::strerror(error), false, cause_of_errno(error));
   open ? say_hello(l) : secure(l);
 }
 
@@ -134,11 +134,11 @@ bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body
           .why =
               fmt::format("fenced: node {} was recovered into a new ensemble, so this node stops serving", said.from),
           .restarts = true});
-    drop(l, step.error);
+    drop(l, step.error, false, said.cause);
     // A peer that doubts our address calls back, and that call can overtake its refusal.
     const auto dialed = l.greeting.dialed;
     if (dialed == 0 || peers_[dialed].up != nullptr) return false;
-    stats_.contacts.set_problem(dialed, step.error, said.expects_us_at);
+    stats_.contacts.set_problem(dialed, step.error, said.cause, said.expects_us_at);
     if (said.expects_us_at.port != 0) to_.port_mover.send(msg::expected_address{said.expects_us_at});
     return false;
   }

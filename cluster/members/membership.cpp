@@ -9,7 +9,6 @@
 
 #include "base/crc32c.hpp"
 #include "base/text.hpp"
-#include "cluster/members/mismatch.hpp"
 
 namespace troupe::zab {
 
@@ -116,7 +115,7 @@ std::string ids_text(const membership& all) {
 std::string another_ensemble(node_id peer, std::uint64_t theirs, std::uint64_t ours) {
   const auto our_data =
       ours == 0 ? "restored, imported or standalone data" : "the data of ensemble " + ensemble_identity{ours}.text();
-  return std::string(ensemble_mismatch) + ": node " + std::to_string(peer) + " belongs to ensemble " +
+  return "ensemble id mismatch: node " + std::to_string(peer) + " belongs to ensemble " +
          ensemble_identity{theirs}.text() + ", but this node has " + our_data;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/status/connection_cause.hpp"
 #include "cluster/status/node_report.hpp"
 #include "cluster/status/remedy.hpp"
 
@@ -22,6 +23,7 @@ struct node_entry {
   node_id id = 0;
   bool connected = false;               ///< to the viewing node, which is connected to itself
   std::string connection_problem{};     ///< why it is not, as far as known
+  connection_cause cause{};             ///< of that problem
   std::int64_t changed_ms = 0;          ///< since 1970: when `connected` last changed
   level_t known_level = 0;              ///< from its last handshake; 0: there was none
   endpoint client_address{};            ///< port 0: unknown

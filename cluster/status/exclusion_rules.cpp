@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "cluster/members/addresses.hpp"
-#include "cluster/members/mismatch.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
@@ -136,7 +135,7 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
 
 bool is_foreign(const ensemble_view& view, node_id id) {
   const auto* node = view.find(id);
-  return node != nullptr && view.is_down(id) && node->connection_problem.starts_with(zab::ensemble_mismatch);
+  return node != nullptr && view.is_down(id) && is_other_ensemble(node->cause);
 }
 
 remedy rejoin_foreign_node(const ensemble_view& view, node_id id) {
@@ -145,8 +144,7 @@ remedy rejoin_foreign_node(const ensemble_view& view, node_id id) {
   // A drill or a recovered node serves too, while those that it cannot reach may be the real quorum.
   const auto reached = std::ranges::count_if(members, [&](const zab::member& one) { return !view.is_down(one.id); });
   // A bootstrap needs no observer, so an observer may have the data that the voters have lost, and may serve it after a failover.
-  const bool may_be_standby =
-      !view.members.votes(id) && !view.find(id)->connection_problem.ends_with(zab::peer_has_not_served);
+  const bool may_be_standby = !view.members.votes(id) && view.find(id)->cause != connection_cause::unserved_restore_id;
   if (view.is_serving() && !may_be_standby && 2 * reached > std::ssize(members) &&
       !node_commands(view, view.leader()).deployed().is_drill)
     return resync(view, id,
@@ -164,8 +162,7 @@ remedy rejoin_foreign_node(const ensemble_view& view, node_id id) {
 std::vector<remedy> rejoin_quorum(const ensemble_view& view) {
   std::vector<node_id> others;
   for (const auto& node : view.nodes)
-    if (is_foreign(view, node.id) && !node.connection_problem.ends_with(zab::peer_has_not_served))
-      others.push_back(node.id);
+    if (is_foreign(view, node.id) && node.cause != connection_cause::unserved_restore_id) others.push_back(node.id);
   if (others.empty() || !view.members.quorum(others)) return {};
   const auto join =
       resync(view, view.self,
@@ -173,8 +170,7 @@ std::vector<remedy> rejoin_quorum(const ensemble_view& view) {
                  ". If `troupe status` there shows that it serves the data that you want, run this on the machine of " +
                  node_text(view.self) + ", so that it joins. Its own data moves to its folder `damaged`.");
   // A bootstrap needs every voter, and no observer. Voters that have another id without a restore have started empty.
-  const bool was_restored =
-      view.find(others.front())->connection_problem.find(zab::peer_has_other_name) != std::string::npos;
+  const bool was_restored = view.find(others.front())->cause == connection_cause::other_restore_id;
   if (view.members.votes(view.self) || view.members.identity.id == 0 || was_restored)
     return {join, keep_own_data(view, others)};
   std::vector<node_id> voters;

@@ -5,7 +5,6 @@
 #include <map>
 
 #include "base/text.hpp"
-#include "cluster/members/mismatch.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/links.hpp"
 #include "cluster/status/member_rules.hpp"
@@ -70,7 +69,7 @@ std::string unreachable_text(const ensemble_view& view, node_id id) {
   const bool has_reason = node != nullptr && !node->connection_problem.empty();
   if (view.report_of(id) != nullptr) text += " runs, but";
   text += " is unreachable" + (has_reason ? ": " + node->connection_problem : "");
-  if (has_reason && node->connection_problem.ends_with(zab::peer_has_not_served))
+  if (has_reason && node->cause == connection_cause::unserved_restore_id)
     text += ". If it has no data, it joins once `members` in its file has the current addresses";
   return text;
 }
@@ -86,7 +85,7 @@ std::string missing_text(const ensemble_view& view, const electorate& voters) {
 bool may_listen(const ensemble_view& view, node_id id) {
   const auto* node = view.find(id);
   if (node == nullptr) return true;
-  return node->process != process_state::stopped && !node->connection_problem.ends_with("Connection refused");
+  return node->process != process_state::stopped && node->cause != connection_cause::refused;
 }
 
 remedy restart_hanging_node(const ensemble_view& view, node_id id) {

@@ -59,6 +59,7 @@ void forget_node(ensemble_view& view, const node_answer& silent) {
   auto& entry = entry_for(view, silent.id);
   entry.connected = false;
   entry.connection_problem = silent.problem;
+  entry.cause = connection_cause::other;
   entry.report.reset();
 }
 

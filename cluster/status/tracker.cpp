@@ -47,7 +47,10 @@ node_entry tracker::entry_of(node_id id, const local_state& local, std::int64_t 
   const auto contact = std::ranges::find(local.contacts, id, &node_entry::id);
   auto entry = contact != local.contacts.end() ? *contact : node_entry{.id = id};
   if (id == local.own.id) entry.connected = true;
-  if (entry.connected) entry.connection_problem.clear();
+  if (entry.connected) {
+    entry.connection_problem.clear();
+    entry.cause = connection_cause::other;
+  }
 
   auto& known = peers_[id];
   if (known.connected != entry.connected || known.changed_wall_ms == 0) known.changed_wall_ms = wall_ms;

@@ -283,6 +283,7 @@ TEST_CASE("a node records why it cannot connect to a peer") {
   node_end alone(f, options_of(2, {{1, "127.0.0.1", port}}), any_port());
   while (alone.stats.contacts.get().empty()) std::this_thread::yield();
   CHECK(alone.stats.contacts.get()[1].problem == "Connection refused");
+  CHECK(alone.stats.contacts.get()[1].cause == status::connection_cause::refused);
 }
 
 TEST_CASE("a node that finds a wrong id at a member's address says so, and names both addresses if it is its own") {

@@ -3,9 +3,9 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
-#include "cluster/members/mismatch.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/findings.hpp"
@@ -14,6 +14,8 @@
 #include "cluster/status/own_report.hpp"
 #include "cluster/status/refusal_meter.hpp"
 #include "cluster/status/tracker.hpp"
+#include "schema/flat_message.hpp"
+#include "schema/status.capnp.h"
 
 namespace troupe::status {
 namespace {
@@ -55,7 +57,7 @@ struct scene {
   }
   void stop(node_id id) {
     if (view.nodes.back().report) std::erase_if(leader().learners, [&](const auto& one) { return one.id == id; });
-    *view.find(id) = {.id = id, .connection_problem = "Connection refused"};
+    *view.find(id) = {.id = id, .connection_problem = "Connection refused", .cause = connection_cause::refused};
   }
   void set_link(node_id a, node_id b, link_report link) {
     link.peer = b;
@@ -102,9 +104,9 @@ TEST_CASE("a voter that is down costs three nodes their fault tolerance, but not
 
 TEST_CASE("only a minority is told to give up its data for another ensemble") {
   scene s;
-  const auto refuse = [&](node_id id, std::string_view suffix = "") {
+  const auto refuse = [&](node_id id, connection_cause cause = connection_cause::other_ensemble_id) {
     s.stop(id);
-    s.view.find(id)->connection_problem = std::string(zab::ensemble_mismatch).append(suffix);
+    s.view.find(id)->cause = cause;
   };
   std::set<node_id> expected;
   SUBCASE("seen from the quorum") {
@@ -125,8 +127,8 @@ TEST_CASE("only a minority is told to give up its data for another ensemble") {
     CHECK(std::ranges::none_of(s.first().remedies, &remedy::loses_data));
   }
   SUBCASE("the others were restored, and have not served") {
-    refuse(2, zab::peer_has_not_served);
-    refuse(3, zab::peer_has_not_served);
+    refuse(2, connection_cause::unserved_restore_id);
+    refuse(3, connection_cause::unserved_restore_id);
     s.lose_leader();
     CHECK(s.first().summary.find("`members` in its file has the current addresses") != std::string::npos);
   }
@@ -425,7 +427,7 @@ TEST_CASE("a node that refuses connections gets no advice about TLS or a hanging
   };
   CHECK_FALSE(advises("TLS"));
   CHECK_FALSE(advises("hangs"));
-  s.view.find(2)->connection_problem = "Connection reset by peer";
+  s.view.find(2)->cause = connection_cause::other;
   CHECK(advises("TLS"));
   CHECK(advises("hangs"));
 }
@@ -844,6 +846,29 @@ TEST_CASE("rates cover the last seconds, and survive a reset of the counters") {
   CHECK(rates.fsync_us == 400);
   meter.update({}, 4'000);
   CHECK(meter.update({.reads = 7}, 5'000).requests_per_s == 7);
+}
+
+TEST_CASE("the cause of a connection problem is read from its text only for a node of 0.6") {
+  const std::string mismatch = "ensemble id mismatch: node 2 belongs to ensemble ";
+  const auto restored = mismatch + "'troupe@7-ab', but this node belongs to 'troupe'";
+  const std::map<std::string, connection_cause> texts{
+      {"Connection reset by peer", connection_cause::other},
+      {"Connection refused", connection_cause::refused},
+      {mismatch + "00000000000000ab, but this node has restored, imported or standalone data",
+       connection_cause::other_ensemble_id},
+      {restored, connection_cause::other_restore_id},
+      {restored + ". That node has not served with this data", connection_cause::unserved_restore_id}};
+  for (const auto& row : texts) {
+    INFO(row.first);
+    capnp::MallocMessageBuilder message;
+    auto entry = message.initRoot<wire::EnsembleStatus>().initNodes(1)[0];
+    entry.setId(2);
+    entry.setConnectionProblem(row.first.c_str());
+    auto received = decode_status(wire::flatten(message));
+    CHECK(received.view.nodes.at(0).cause == row.second);
+    received.view.nodes.at(0).connection_problem = "Connection refused";
+    CHECK(decode_status(encode(received)).view.nodes.at(0).cause == row.second);
+  }
 }
 
 TEST_CASE("a decoded status has the same findings, and a malformed report is rejected") {
