@@ -21,6 +21,8 @@ inline msg::fatal fatal_error_of(const std::string& subsystem, const std::except
     std::rethrow_exception(thrown);
   } catch (const persistence::data_damage& e) {
     return {subsystem + ": " + e.what(), persistence::damage::suspected, e.found()};
+  } catch (const unknown_level& e) {
+    return {.why = subsystem + ": " + e.what(), .cause = stop_cause::release_too_old};
   } catch (const std::exception& e) {
     return {subsystem + ": " + e.what()};
   } catch (...) {

@@ -465,6 +465,7 @@ struct fatal {
   persistence::damage damage = persistence::damage::none;  ///< of its data: it may restart and repair the data
   std::string corruption{};  ///< with `damage`: `why` without the remedy for a node that cannot repair itself
   bool restarts = false;     ///< although its data is intact
+  stop_cause cause = stop_cause::other;
 };
 
 /// Node actors -> supervisor, after `shut_down`: the sessions of the custom actors are closed.

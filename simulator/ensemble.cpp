@@ -761,7 +761,7 @@ void ensemble::from_node(node& n, const envelope& m) {
   } else if (auto* free = m.get_if<msg::free_memory>()) {
     ports_->on_pool(n.id, *free);
   } else if (auto* f = m.get_if<msg::fatal>()) {
-    on_fatal(n, f->why, f->damage);
+    on_fatal(n, *f);
   } else if (auto* members = m.get_if<msg::members>()) {
     n.decides_alone = members->now.quorum({n.id});
     follow_members(n);
@@ -860,9 +860,11 @@ void ensemble::abandon_outgrown(node& n) {
   world_.count("outgrown observer stopped");
 }
 
-void ensemble::on_fatal(node& n, const std::string& why, persistence::damage damage) {
+void ensemble::on_fatal(node& n, const msg::fatal& fatal) {
+  const auto& why = fatal.why;
+  const auto damage = fatal.damage;
   if (n.on_disk.down() || !n.dying.empty()) return;  // the crash itself, as its actor sees it
-  if (n.release < known_level && why.find(too_old_for(known_level, n.release)) != why.npos) {
+  if (n.release < known_level && fatal.cause == stop_cause::release_too_old) {
     // It went back in the moment in which the last one came: the leader had not heard yet that it was gone.
     world_.count("too old for its ensemble");
     upgraded_ = true;
@@ -877,7 +879,7 @@ void ensemble::on_fatal(node& n, const std::string& why, persistence::damage dam
   world_.count("node stopped itself");
   if (is_stray(n.id) && damage == persistence::damage::beyond_mending)
     world_.count("stray gave way");
-  else if (world_.times("remedy: raise memory") != 0 && why.find("raise `memory`") != std::string::npos)
+  else if (world_.times("remedy: raise memory") != 0 && fatal.cause == stop_cause::tree_exceeds_memory)
     abandon_outgrown(n);
   else
     observer_of(n).on_fatal(n, why, damage);
@@ -959,7 +961,7 @@ void ensemble::run(seat& s) {
     return;
   }
   if (!n.up) return;
-  if (stage_.has_ended(s)) return on_fatal(n, "an actor of this node ended");
+  if (stage_.has_ended(s)) return on_fatal(n, {.why = "an actor of this node ended"});
   if (s.part == part_commit)
     n.tree_released = dynamic_cast<commit_actor&>(*caf::actor_cast<caf::abstract_actor*>(s.who)).is_tree_released();
   if (s.part == part_commit || s.part == part_notifier) check_work(n, s.part, work, last_item_before);

@@ -147,7 +147,7 @@ class ensemble {
   void gathers(node&);
   void follow_members(const node&);
   void abandon_outgrown(node&);
-  void on_fatal(node&, const std::string& why, persistence::damage = persistence::damage::none);
+  void on_fatal(node&, const msg::fatal&);
   void choose_release(node&);
   bool fails_to_start(node&, std::uint64_t errors_before, const std::string& why);
 

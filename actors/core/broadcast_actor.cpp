@@ -15,13 +15,6 @@ namespace {
 /// Of transactions that leave at once, about: each link has to take them all, and has a bound.
 constexpr std::size_t submit_bytes = std::size_t{32} << 20;
 
-/// Why a role ended is also kept for `troupe why`.
-void tell_operator(event_log events, const std::string& line) {
-  constexpr std::string_view role_ended = "looking: ";
-  spdlog::info(line);
-  if (line.starts_with(role_ended)) events.add("restarts the leader election: " + line.substr(role_ended.size()));
-}
-
 void log_replacements(const zab::instance_table& before, const zab::instance_table& now) {
   for (const auto& old : before.bound)
     if (now.is_retired(old.instance))
@@ -252,7 +245,8 @@ void broadcast_actor::submit_gathered() {
 
 void broadcast_actor::dispatch() {
   auto& e = effects_;
-  for (auto& line : e.log) tell_operator(events_, line);
+  for (auto& line : e.log) spdlog::info(line);
+  for (const auto& why : e.role_ends) events_.add("restarts the leader election: " + why);
   for (auto& line : e.warnings) spdlog::warn(line);
   for (auto& line : e.alarms) spdlog::error(line);
   stats_.tree_differences += e.alarms.size();
@@ -262,8 +256,8 @@ void broadcast_actor::dispatch() {
       env_.note_members(*e.members);
       to_.supervisor.send(msg::members{*e.members});
     }
-    to_.supervisor.send(
-        msg::fatal{*e.fatal, e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none});
+    const auto damage = e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none;
+    to_.supervisor.send(msg::fatal{.why = *e.fatal, .damage = damage, .cause = e.fatal_cause});
     e.clear();
     return;
   }

@@ -333,7 +333,8 @@ void commit_actor::collect_dump() {
 
 void commit_actor::on_release(const msg::peer_release& m) {
   if (m.ensemble > settings_.processor.known)
-    return to_.supervisor.send(msg::fatal{too_old_for(m.ensemble, settings_.processor.known)});
+    return to_.supervisor.send(
+        msg::fatal{.why = too_old_for(m.ensemble, settings_.processor.known), .cause = stop_cause::release_too_old});
   begin_step();
   processor_.on_client_address(m.peer, m.clients);
   m.up ? releases_.came(m.peer, m.says) : releases_.left(m.peer);
@@ -389,7 +390,7 @@ void commit_actor::announce_level() {
   auto level = processor_.database().level();
   if (is_tree_released_ || level == announced_level_) return;
   if (auto known = settings_.processor.known; level > known)
-    return to_.supervisor.send(msg::fatal{too_old_for(level, known)});
+    return to_.supervisor.send(msg::fatal{.why = too_old_for(level, known), .cause = stop_cause::release_too_old});
   if (announced_level_ != 0 && level > announced_level_)
     spdlog::info(fmt::format(
         "the ensemble is at feature level {} now: releases without this feature level can no longer join", level));

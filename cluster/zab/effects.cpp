@@ -25,6 +25,8 @@ void effects::clear() {
   accused.clear();
   fatal.reset();
   set_aside = false;
+  fatal_cause = stop_cause::other;
+  role_ends.clear();
   positions.reset();
   reached.reset();
   memories.reset();

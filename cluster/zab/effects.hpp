@@ -11,6 +11,7 @@
 #include "cluster/commit/requests.hpp"
 #include "cluster/log_record.hpp"
 #include "cluster/members/membership.hpp"
+#include "cluster/stop_cause.hpp"
 #include "cluster/zab/messages.hpp"
 
 namespace troupe::zab {
@@ -172,6 +173,8 @@ struct effects {
   std::vector<std::string> accused;   ///< who sent what no honest peer sends, and what: also in `log`
   std::optional<std::string> fatal;   ///< the node must stop, and why
   bool set_aside = false;             ///< with `fatal`: our data are of no use, the others can give us theirs
+  stop_cause fatal_cause = stop_cause::other;
+  std::vector<std::string> role_ends;  ///< why a role has ended, for `troupe why`; also in `log`
   /// Leader, with each round of pings: all learners that are connected.
   std::optional<std::vector<learner_position>> positions;
   /// All that we know of how far voters have come: to be kept for the next start, behind `persist`. It need not be durable.

@@ -124,6 +124,7 @@ void learner::on_memories(const ping& told, effects& fx) {
 
 void learner::stop_if_outgrown(const health::tree_size& tree, effects& fx) {
   if (!self_.memories.is_outgrown(self_.id(), tree, self_.ensemble())) return;
+  fx.fatal_cause = stop_cause::tree_exceeds_memory;
   fx.fatal = "the tree takes " + std::to_string(tree.bytes >> 20) + " MiB, which does not fit into the " +
              std::to_string(self_.settings.memory_bytes >> 20) + " MiB of this node";
   if (tree.oversized_value_bytes != 0)

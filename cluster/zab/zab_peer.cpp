@@ -90,6 +90,7 @@ struct zab_peer::impl {
   /// Whoever ends it drops the link, so nothing late can be taken for a part of the next one.
   void end_conversation(std::int64_t now_ms, effects& fx) {
     fx.log.push_back("looking: " + *self.ended);
+    fx.role_ends.push_back(*self.ended);
     self.ended.reset();
     if (self.heir) self.transfers.on_transfer(now_ms);
     if (leading) leading->close(fx);

@@ -7,6 +7,7 @@
 
 #include "cluster/members/member_lines.hpp"
 #include "cluster/members/members_record.hpp"
+#include "cluster/stop_cause.hpp"
 
 namespace troupe::commit {
 
@@ -59,7 +60,7 @@ void replica::replace(std::unique_ptr<tree::database> database) {
 }
 
 void replica::check_level() const {
-  if (db_->level() > known_level_) throw std::runtime_error(too_old_for(db_->level(), known_level_));
+  if (db_->level() > known_level_) throw unknown_level(too_old_for(db_->level(), known_level_));
 }
 
 void replica::on_members(const zab::membership& now) {
