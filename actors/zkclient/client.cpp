@@ -43,13 +43,16 @@ void discard_handlers(std::deque<client::answer>& waiting) {
 
 client::client(client_options options) : options_(std::move(options)) {
   std::string problems;
+  bool was_closed = false;
   for (const auto& server : split(options_.servers)) try {
       connect(server);
       open_session();
       return;
     } catch (const connection_lost& e) {
       append_item(problems, "; ", e.what());
+      was_closed = was_closed || dynamic_cast<const connection_closed*>(&e) != nullptr;
     }
+  if (was_closed) throw connection_closed(problems);
   throw connection_lost(problems.empty() ? "no server was specified" : problems);
 }
 
@@ -72,12 +75,16 @@ client::~client() {
 
 void client::leave() { socket_.reset(); }
 
-void client::lose(const std::string& why) {
+void client::discard_connection() {
   leave();
   waiting_.clear();
   unsent_.clear();
   received_.clear();
   taken_ = 0;
+}
+
+void client::lose(const std::string& why) {
+  discard_connection();
   throw connection_lost(server_ + ": " + why);
 }
 
@@ -186,7 +193,10 @@ void client::receive() try {
     const auto size = connected().receive(piece.data(), piece.size());
     // With TLS, the last reply and the close come in one `receive`. The next one reports the close.
     if (size == 0 && has_frame()) return;
-    if (size == 0) lose("closed the connection: the server is not serving, or refused a request");
+    if (size == 0) {
+      discard_connection();
+      throw connection_closed(server_ + ": closed the connection: the server is not serving, or refused a request");
+    }
     last_heard_ = clock::now();
     received_.erase(0, std::exchange(taken_, 0));
     received_.append(piece.data(), size);

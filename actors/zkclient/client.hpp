@@ -23,6 +23,10 @@ namespace troupe::zkclient {
 struct connection_lost : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
+/// A server has accepted the connection and then closed it, as one without a quorum does.
+struct connection_closed : connection_lost {
+  using connection_lost::connection_lost;
+};
 /// The servers have ended the session: its ephemeral znodes and watches are gone.
 struct session_ended : std::runtime_error {
   using std::runtime_error::runtime_error;
@@ -120,6 +124,7 @@ class client {
   std::string exchange_sasl_token(const std::string&);
   void queue_request(std::int32_t xid, zk::op, const std::function<void(jute::writer&)>& body);
   void send_ping();
+  void discard_connection();
   [[noreturn]] void lose(const std::string& why);
   [[noreturn]] void lose(const socket_error&);
   connection& connected();  ///< throws connection_lost

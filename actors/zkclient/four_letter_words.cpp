@@ -95,7 +95,8 @@ std::string client::ask_once(client_options options, std::string_view bytes) {
                               max_answer_bytes);
   if (!result.answer) throw connection_lost(options.servers + ": " + result.problem);
   if (result.answer->empty())
-    throw connection_lost(options.servers + ": closed the connection: the server is not serving, or refused a request");
+    throw connection_closed(options.servers +
+                            ": closed the connection: the server is not serving, or refused a request");
   return std::move(*result.answer);
 }
 

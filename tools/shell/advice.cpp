@@ -87,11 +87,10 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
 }
 
 std::string advice_for(const connection_lost& lost) {
-  const std::string text = lost.what();
   if (dynamic_cast<const not_connected*>(&lost) != nullptr) return "connect starts a new session";
   if (dynamic_cast<const unknown_outcome*>(&lost) != nullptr)
     return "Check the outcome before you retry: get, stat and ls work as soon as a server is available";
-  if (text.find("closed the connection") != std::string::npos)
+  if (dynamic_cast<const zkclient::connection_closed*>(&lost) != nullptr)
     return "A server that closes the connection immediately has no quorum, or `troupe migrate back` holds its writes "
            "and new sessions. `troupe status --server=HOST:PORT` shows which";
   return "Check that a node runs at this address, or choose other servers with -server HOST:PORT,...";
