@@ -1,5 +1,6 @@
 #include "simulator/faults/faults.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::sim {
@@ -21,6 +22,10 @@ bool faults::fired(const char* what) {
 
 void faults::tick() {
   watch_recovery();
+  if (change_needs_forsaken()) {
+    world_.count("dead voter started for a change of members");
+    relent();
+  }
   operate();
   if (active_) {
     network_faults();
@@ -297,10 +302,21 @@ void faults::forsake_some() {
     nodes_.crash(id, power(end_));
     nodes_.at(id).forsaken = true;
   }
+  for (const auto id : nodes_.ids())
+    if (!nodes_.at(id).forsaken) spared_.push_back(id);
   fired("minority left dead");
 }
 
+/// A change that was requested before the voters died needs a quorum of the new members too, as in ZooKeeper.
+bool faults::change_needs_forsaken() const {
+  return std::ranges::any_of(spared_, [this](node_id id) {
+    const auto& n = nodes_.at(id);
+    return n.up && n.zab != nullptr && !n.zab->members().former.empty() && !n.zab->members().quorum(spared_);
+  });
+}
+
 void faults::relent() {
+  spared_.clear();
   for (auto id : nodes_.ids())
     if (std::exchange(nodes_.at(id).forsaken, false)) nodes_.start(id);
 }

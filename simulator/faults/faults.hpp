@@ -50,6 +50,7 @@ class faults {
   void rolling_restart();
   void disturb_recovery(node&);
   void forsake_some();
+  bool change_needs_forsaken() const;
   void operate();
   void restart_later(node_id);
   void restart_later(node_id, std::int64_t within_ms);
@@ -63,8 +64,9 @@ class faults {
   ensemble& nodes_;
   std::vector<std::unique_ptr<client>>& clients_;
   bool active_ = false;
-  node_id recovering_ = 0;  ///< its data were lost; until it has them again, nobody else loses any
-  node_id marooned_ = 0;    ///< no link is healed as long as there is one
+  node_id recovering_ = 0;       ///< its data were lost; until it has them again, nobody else loses any
+  node_id marooned_ = 0;         ///< no link is healed as long as there is one
+  std::vector<node_id> spared_;  ///< the other nodes, while a minority stays down
 
   // ---- chance of what all kinds share, then the kinds
   random_stream victims_{world_.chance_of("victims")}, restarts_{world_.chance_of("restarts")};
