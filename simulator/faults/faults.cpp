@@ -241,7 +241,7 @@ void faults::disk_faults() {
     world_.after(disk_full_.chance.between(1000, 3'000'000), [this, id] { nodes_.at(id).on_disk.limit(UINT64_MAX); });
   }
   auto damage = [&](fault& kind, const char* what, auto hit) {
-    if (!may_lose_data(id) || recovering_ || !kind.happens()) return;
+    if (!kind.in_use() || recovering_ != 0 || !may_lose_data(id) || !kind.happens()) return;
     if (n.up) nodes_.crash(id, kind.chance.one_in(2));
     recovering_ = id;
     if (auto text = hit(n.on_disk); !text.empty()) {
@@ -257,7 +257,7 @@ void faults::disk_faults() {
   damage(lost_commit_, "lost commit", [&](disk& d) {
     return lost_commit_.chance.one_in(3) ? d.lose_newest_checkpoint_commit() : d.lose_newest_log_commit();
   });
-  if (may_lose_data(id) && !recovering_ && wipe_.happens() && fired("wipe")) {
+  if (wipe_.in_use() && recovering_ == 0 && may_lose_data(id) && wipe_.happens() && fired("wipe")) {
     nodes_.wipe(id);
     recovering_ = id;
     n.restart_planned = true;
