@@ -84,13 +84,12 @@ void recovery_operator::restore() {
     history = oracle_.require_created(machine, announced.zxid);
     if (repository_.is_intact()) oracle_.require_new_epoch(history, shown);
   };
-  const auto is_excused = [&](const std::string& error) {
-    const bool names_clock = error.find("clock") != std::string::npos;
+  const auto is_excused = [&](const std::runtime_error& error) {
+    if (is_a<backup::ambiguous_time>(error)) return oracle_.is_ambiguous(when, ranges);
     const auto left = backup::coverage_of(listing()).ranges;
     const bool moment_pruned =
         kind != 2 && std::ranges::count(left, range.first, &backup::restorable_range::first) == 0;
-    return (moment_pruned && mentions(error, {"no backup reaches", "gap in the log archive"})) ||
-           (when.time_ms && names_clock && world_.times("wall clock jump") != 0);
+    return moment_pruned && (is_a<backup::unreachable_moment>(error) || is_a<backup::archive_gap>(error));
   };
   if (!run("restore", machine, command, is_excused)) return start_ensemble();
   if (replaces)
@@ -177,7 +176,7 @@ void recovery_operator::recover() {
       if (one.log_intact) oracle_.require_new_epoch(history, one.epoch);
     if (machine.store && repository_.is_intact()) oracle_.require_new_epoch(history, epoch_of(archived));
   };
-  const auto is_excused = [&](const std::string&) {
+  const auto is_excused = [&](const std::runtime_error&) {
     return request.choice != backup::recovery_choice::repository && recoverable == 0;
   };
   if (run("recover", machine, command, is_excused) && replaces) replace_ensemble(machine, std::move(history), mark);

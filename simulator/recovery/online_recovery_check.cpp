@@ -40,16 +40,15 @@ void online_recovery_check::run() {
     nodes_.at(id).file.members = before_.members;
     nodes_.at(id).file.members_from_file = false;
   }
-  const auto is_refusal = [](const std::string& error) { return error.starts_with("a quorum serves"); };
-  if (!is_refusal(run_commands(1, false))) world_.breach("ensembles_apart", "recover ignores a serving quorum");
+  if (!run_commands(1, false).has_found_quorum) world_.breach("ensembles_apart", "recover ignores a serving quorum");
   if (backups_ != nullptr) backups_->expect_failures();
   lose_quorum();
   run_commands(chance_.between(1, 2), true);
   // An earlier command may have done enough, and the state may change once while the operator reads the plan.
-  auto error = run_commands(1, false);
-  for (int left = 2; left > 0 && !error.empty() && !is_refusal(error); --left) error = run_commands(1, false);
+  auto result = run_commands(1, false);
+  for (int left = 2; left > 0 && result.has_failed(); --left) result = run_commands(1, false);
   const oracle judge(world_, nodes_);
-  if (!error.empty() && !is_refusal(error)) return judge.on_failure("recover", error, true);
+  if (result.has_failed()) return judge.on_failure("recover", result.error, true);
   add_spares();
   for (const auto& survivor : survivors_) judge.require_recovered(nodes_.watch().last_committed(), survivor.second);
   judge.require_recovered(nodes_.watch().last_committed(), archived_);
@@ -88,7 +87,7 @@ void online_recovery_check::lose_quorum() {
     backups_->stop();
 }
 
-std::string online_recovery_check::run_commands(int count, bool with_faults) {
+online_recovery_check::command_result online_recovery_check::run_commands(int count, bool with_faults) {
   std::list<running_command> running;
   for (int made = 0; made < count; ++made) {
     const auto self = any_survivor();
@@ -96,11 +95,13 @@ std::string online_recovery_check::run_commands(int count, bool with_faults) {
   }
   orders_.cuts_power = with_faults;
   if (count > 1) world_.count("two operators recover at once");
-  std::string error;
+  command_result result;
+  bool has_served = any_node_serves();
   for (int faults_left = with_faults ? chance_.between(0, 2) : 0; !running.empty();) {
     pass(10);
     orders_.advance();
     require_one_serving_ensemble();
+    has_served = has_served || any_node_serves();
     if (faults_left > 0 && std::ranges::any_of(running, &running_command::acts) && chance_.one_in(30)) {
       --faults_left;
       if (chance_.one_in(3)) {
@@ -112,12 +113,18 @@ std::string online_recovery_check::run_commands(int count, bool with_faults) {
     }
     running.remove_if([&](running_command& one) {
       const bool has_ended = one.advance();
-      if (has_ended) error = one.error();
+      if (has_ended) result = {one.error(), one.has_found_quorum()};
+      if (one.has_found_quorum()) oracle(world_, nodes_).on_failure("recover", one.error(), !has_served);
       return has_ended;
     });
   }
   for (const auto& survivor : survivors_) start(survivor.first);
-  return error;
+  return result;
+}
+
+bool online_recovery_check::any_node_serves() const {
+  return std::ranges::any_of(
+      nodes_.nodes(), [](const auto& one) { return one.second->up && one.second->role != commit::role::looking; });
 }
 
 void online_recovery_check::strike_node() {

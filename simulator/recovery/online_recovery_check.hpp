@@ -16,10 +16,18 @@ class online_recovery_check : last_phase {
   void run();
 
  private:
+  struct command_result {
+    std::string error;
+    bool has_found_quorum = false;
+
+    bool has_failed() const { return !error.empty() && !has_found_quorum; }
+  };
+
   void recover(running_command&);
   void lose_quorum();
-  /// Returns the error of the last command that has ended, or an empty text.
-  std::string run_commands(int count, bool with_faults);
+  /// Returns the result of the last command that has ended.
+  command_result run_commands(int count, bool with_faults);
+  bool any_node_serves() const;
   void strike_node();
   void require_one_serving_ensemble();
   void add_spares();

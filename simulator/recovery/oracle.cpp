@@ -151,6 +151,22 @@ void oracle::on_failure(const std::string& command, const std::string& error, bo
   if (inputs_intact) world_.breach("intact_inputs_suffice", command + " fails: " + error);
 }
 
+bool oracle::is_ambiguous(const backup::moment& when, const std::vector<backup::restorable_range>& earlier) const {
+  std::map<zxid_t, log_record> records;
+  for (const auto& record : nodes_.watch().committed()) records.emplace(record.zxid, record);
+  for (const auto& range : earlier)
+    for (const auto& record : nodes_.history_up_to(range.last)) records.emplace(record.zxid, record);
+  bool has_passed = false;
+  for (const auto& [zxid, record] : records) {
+    const auto time_ms = backup::time_of(record);
+    if (time_ms > when.time_ms.value_or(INT64_MAX))
+      has_passed = true;
+    else if (has_passed && time_ms != 0 && !members::read_members(record))
+      return true;
+  }
+  return false;
+}
+
 zxid_t oracle::recoverable_from(const std::vector<remains>& all) const {
   zxid_t reached = 0;
   for (const auto& one : all)

@@ -54,6 +54,8 @@ class oracle {
 
   // ---- intact_inputs_suffice
   void on_failure(const std::string& command, const std::string& error, bool inputs_intact) const;
+  /// Whether a transaction from before the moment's time follows one from after it, in the present history or in those of `earlier`.
+  bool is_ambiguous(const backup::moment&, const std::vector<backup::restorable_range>& earlier = {}) const;
   /// The last acknowledged transaction that the intact parts lead to.
   zxid_t recoverable_from(const std::vector<remains>&) const;
   void require_recovered(zxid_t recovered, zxid_t recoverable) const;

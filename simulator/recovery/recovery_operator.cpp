@@ -18,10 +18,6 @@ struct command_killed {};
 
 }  // namespace
 
-bool recovery_operator::mentions(const std::string& error, std::initializer_list<const char*> phrases) {
-  return std::ranges::any_of(phrases, [&](const char* phrase) { return error.find(phrase) != std::string::npos; });
-}
-
 recovery_operator::recovery_operator(world& w, ensemble& e, backups& b, std::function<void()> step,
                                      std::function<void()> before_new_ensemble)
     : world_(w),
@@ -91,7 +87,7 @@ bool recovery_operator::run(const std::string& name, command_machine& machine, c
     world_.count("command failed: " + name);
     const bool intact =
         !machine.store || (repository_.is_intact() && !repository_.misses_pruned_object(e.what(), changes));
-    oracle_.on_failure(name, e.what(), intact && !is_excused(e.what()));
+    oracle_.on_failure(name, e.what(), intact && !is_excused(e));
     return false;
   }
 }
@@ -148,8 +144,9 @@ void recovery_operator::back_up() {
       throw;
     }
   };
-  run("backup now", machine, command,
-      [&](const std::string&) { return is_rightly_refused || !was_ready || !is_sound() || n.instance != instance; });
+  run("backup now", machine, command, [&](const std::runtime_error&) {
+    return is_rightly_refused || !was_ready || !is_sound() || n.instance != instance;
+  });
 }
 
 /// A machine of the replaced ensemble still runs its cron job.
@@ -178,7 +175,7 @@ void recovery_operator::verify() {
   }
   run(
       "verify", machine, [&] { backup::run_restore_test(machine, {}, ""); },
-      [&](const std::string& error) { return mentions(error, {"gap in the log archive"}) && saw_gap_; });
+      [&](const std::runtime_error& error) { return is_a<backup::archive_gap>(error) && saw_gap_; });
 }
 
 void recovery_operator::prune() {
@@ -192,7 +189,7 @@ void recovery_operator::prune() {
   const backup::retention rule{.keep = chance_.between<std::size_t>(1, 3)};
   run(
       "prune", machine, [&] { backup::prune_repository(machine, rule, false); },
-      [](const std::string&) { return false; });
+      [](const std::runtime_error&) { return false; });
   if (repository_.is_intact() && end() < before)
     world_.breach("loss_as_announced", "after prune, a restore no longer reaches " + persistence::zxid_text(before));
 }

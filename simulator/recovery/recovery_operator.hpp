@@ -19,12 +19,16 @@ class recovery_operator {
   void poll();
 
  private:
-  using excuse = std::function<bool(const std::string& error)>;
+  using excuse = std::function<bool(const std::runtime_error&)>;
+
+  template <class Cause>
+  static bool is_a(const std::runtime_error& error) {
+    return dynamic_cast<const Cause*>(&error) != nullptr;
+  }
 
   // ---- recovery_operator.cpp: commands that leave the ensemble as it is
   /// May kill the command, and then mostly repeats it. False: the command has not succeeded.
   bool run(const std::string& name, command_machine&, const std::function<void()>& command, const excuse&);
-  static bool mentions(const std::string& error, std::initializer_list<const char*> phrases);
   /// Kills the command when its time has come.
   void count_request();
   void pass_time(std::int64_t ms);

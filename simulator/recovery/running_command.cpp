@@ -30,6 +30,7 @@ void running_command::run(const std::function<void(running_command&)>& body) try
 } catch (const std::runtime_error& e) {
   if (world_.broken()) throw *world_.broken();
   error_ = e.what();
+  has_found_quorum_ = dynamic_cast<const backup::quorum_serves*>(&e) != nullptr;
   machine.warn(error_);
 }
 

@@ -18,6 +18,7 @@ class running_command final : public backup::node_channel {
   /// True when it has ended.
   bool advance() { return world_.now_ms() >= due_ms_ && process_.resume(); }
   const std::string& error() const { return error_; }
+  bool has_found_quorum() const { return has_found_quorum_; }
 
   // ---- for the body
   void sleep(std::int64_t ms);
@@ -49,6 +50,7 @@ class running_command final : public backup::node_channel {
   std::optional<backup::replacement> operation_;
   std::int64_t due_ms_ = 0;
   bool acts_ = false;
+  bool has_found_quorum_ = false;
   std::string error_;
   suspendable process_;
 };

@@ -80,7 +80,7 @@ void recovery_operator::undelete() {
     write_back(plan.earlier->tree(), request, judge);
   };
   run("undelete", machine, command,
-      [&](const std::string&) { return judge.is_justified(std::current_exception(), saw_gap_); });
+      [&](const std::runtime_error&) { return judge.is_justified(std::current_exception(), saw_gap_); });
 }
 
 void recovery_operator::write_back(const tree::database& earlier, const backup::undelete_request& asked,

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
-#include "cluster/members/members_record.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/flat_message.hpp"
@@ -168,7 +167,7 @@ bool undelete_oracle::is_justified(const std::exception_ptr& failure, bool saw_g
 } catch (const backup::ambiguous_deletion&) {
   return has_later_deletion_below();
 } catch (const backup::ambiguous_time&) {
-  return is_time_ambiguous();
+  return oracle_.is_ambiguous(request_.when);
 } catch (const std::runtime_error&) {
   return !request_.data.empty() && is_source_disturbed();
 }
@@ -189,18 +188,6 @@ bool undelete_oracle::has_later_deletion_below() const {
   return std::ranges::any_of(last_deletions(nodes_.watch().committed()), [&](const auto& later) {
     return lies_below(later.first, request_.path) && later.second >= target_;
   });
-}
-
-bool undelete_oracle::is_time_ambiguous() const {
-  bool has_passed = false;
-  for (const auto& record : nodes_.watch().committed()) {
-    const auto time_ms = backup::time_of(record);
-    if (time_ms > request_.when.time_ms.value_or(INT64_MAX))
-      has_passed = true;
-    else if (has_passed && time_ms != 0 && !members::read_members(record))
-      return true;
-  }
-  return false;
 }
 
 bool undelete_oracle::is_source_disturbed() const {

@@ -32,7 +32,6 @@ class undelete_oracle {
   zxid_t archive_end() const;
   bool is_before_last_range() const;
   bool has_later_deletion_below() const;
-  bool is_time_ambiguous() const;
   bool is_source_disturbed() const;
   bool has_source_trimmed() const;
 

@@ -52,8 +52,8 @@ void require_end_of_history(const contents& all, const manifest& base, const mom
     throw archive_gap("the log of the backup " + base.name + " ends before that moment; use the backup " +
                       better->name);
   if (when.zxid)
-    throw invalid_request("no backup reaches that moment: the repository and the replaced data end at " +
-                          to_hex(reached) + other_series_hint(all, when));
+    throw unreachable_moment("no backup reaches that moment: the repository and the replaced data end at " +
+                             to_hex(reached) + other_series_hint(all, when));
 }
 
 epoch_t epoch_of_served_restore(environment& env, const std::filesystem::path& directory) try {

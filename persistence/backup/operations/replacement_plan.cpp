@@ -29,8 +29,8 @@ void require_own_node(const replacement_input& now) {
 void require_no_other_quorum(const replacement_input& now, replacement_kind kind) {
   const auto serving = now.nodes.ids_where(&node_state::serving);
   if (kind != replacement_kind::restore && !serving.empty())
-    throw std::runtime_error("a quorum serves, with " + node_list_text(serving) +
-                             ". Nothing was changed; `troupe status` shows how to bring back the other nodes");
+    throw quorum_serves("a quorum serves, with " + node_list_text(serving) +
+                        ". Nothing was changed; `troupe status` shows how to bring back the other nodes");
   if (const auto apart = now.nodes.serving_without(now.here.id); !apart.empty())
     throw invalid_request("a quorum serves, with " + node_list_text(apart) + ", and " + node_list_text({now.here.id}) +
                           " of this machine is not connected to it. Nothing was changed; run this command on the "

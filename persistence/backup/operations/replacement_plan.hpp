@@ -11,6 +11,12 @@
 
 namespace troupe::backup {
 
+/// The ensemble needs no recovery.
+class quorum_serves : public std::runtime_error {
+ public:
+  using runtime_error::runtime_error;
+};
+
 /// The node whose configuration the command has.
 struct local_node {
   node_id id = 0;  ///< 0: the command names only directories
