@@ -27,14 +27,19 @@ void command_session::connect(node_id node) {
   std::string frame;
   jute::writer out(frame);
   zk::write(out, request);
-  exchange(std::move(frame));
+  const auto reply = exchange(std::move(frame));
+  jute::reader in(reply);
+  id_ = zk::read_connect_response(in).session;
 }
 
 std::string command_session::exchange(std::string frame) {
   constexpr std::int64_t timeout_ms = 400;
+  last_request_bytes_ = frame.size();
   ports_.send(connection_, std::move(frame));
-  for (const auto end_ms = world_.now_ms() + timeout_ms; !reply_; step_())
-    if (ended_ || world_.now_ms() > end_ms) throw zkclient::connection_lost("the connection is lost");
+  for (const auto end_ms = world_.now_ms() + timeout_ms; !reply_; step_()) {
+    has_timed_out_ = world_.now_ms() > end_ms;
+    if (ended_ || has_timed_out_) throw zkclient::connection_lost("the connection is lost");
+  }
   return *std::exchange(reply_, std::nullopt);
 }
 

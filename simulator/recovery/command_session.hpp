@@ -19,6 +19,10 @@ class command_session final : public zkclient::znode_client, public zkclient::pe
   void connect(node_id);
   zxid_t last_zxid() const { return last_zxid_; }
   const std::set<zxid_t>& written() const { return written_; }
+  session_id id() const { return id_; }
+  bool was_closed() const { return ended_; }
+  bool has_timed_out() const { return has_timed_out_; }
+  std::size_t last_request_bytes() const { return last_request_bytes_; }
 
   void get_data(const std::string& path, zkclient::on_reply<zkclient::znode_data>) override;
   void get_acl(const std::string& path, zkclient::on_reply<zk::acl_list>) override;
@@ -56,6 +60,9 @@ class command_session final : public zkclient::znode_client, public zkclient::pe
   conn_id connection_ = 0;
   std::optional<std::string> reply_;
   bool ended_ = false;
+  bool has_timed_out_ = false;
+  session_id id_ = 0;
+  std::size_t last_request_bytes_ = 0;
   std::int32_t xid_ = 0;
   zxid_t last_zxid_ = 0;
   std::set<zxid_t> written_;

@@ -95,7 +95,9 @@ void recovery_operator::write_back(const tree::database& earlier, const backup::
   try {
     subtrees::earlier_subtree subtree(earlier, top);
     const auto request = subtree.undelete_request(choices);
-    session.connect(nodes_.any_node(chance_));
+    const auto server = nodes_.any_node(chance_);
+    judge.on_connect(nodes_.at(server));
+    session.connect(server);
     session.exists("/", [](zk::err, const zk::stat&) {});
     begun_at = session.last_zxid();
     const auto plan = subtrees::plan_write(session, session, request);
@@ -104,7 +106,10 @@ void recovery_operator::write_back(const tree::database& earlier, const backup::
     oracle_.require_undeleted({earlier, top, choices, plan, begun_at, session.written()});
     if (!session.written().empty()) world_.count("undelete writes");
   } catch (const subtrees::refusal& refused) {
-    judge.on_refusal(refused, earlier, choices, begun_at, session.written());
+    judge.on_refusal(refused, earlier, choices, begun_at, session);
+    throw;
+  } catch (const zkclient::connection_lost&) {
+    judge.on_connection_lost(session);
     throw;
   }
 }

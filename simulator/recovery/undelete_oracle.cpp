@@ -35,6 +35,16 @@ struct write_facts {
   const tree::database& earlier;
   const tree::database& before;
   std::set<std::string> contested;  ///< other clients have changed these znodes since `before`
+  bool has_lacked_room;
+  bool enforces_quotas;
+  bool session_has_ended;
+
+  bool has_quota(const std::string& path) const {
+    if (path == "/") return false;
+    const auto limits = "/zookeeper/quota" + path + "/zookeeper_limits";
+    return before.find(limits) != nullptr || contested.contains(limits) ||
+           has_quota(std::string(tree::parent_of(path)));
+  }
 
   bool is_contested_below(const std::string& top) const {
     return std::ranges::any_of(contested, [&](const std::string& path) { return lies_below(path, top); });
@@ -55,9 +65,9 @@ struct write_facts {
   }
 
   bool explains_error(const std::string& path, zk::err error) const {
-    // These depend on the server's limits and on time, and not on the command's plan.
-    if (error == zk::err::system_error || error == zk::err::quota_exceeded || error == zk::err::session_expired)
-      return true;
+    if (error == zk::err::system_error) return has_lacked_room;
+    if (error == zk::err::quota_exceeded) return enforces_quotas && has_quota(path);
+    if (error == zk::err::session_expired) return session_has_ended;
     const auto parent = path == "/" ? path : std::string(tree::parent_of(path));
     if (contested.contains(path) || contested.contains(parent)) return true;
     return error == zk::err::no_auth && (restricts_anonymous(before, path) || restricts_anonymous(earlier, path));
@@ -118,6 +128,8 @@ void undelete_oracle::on_start() {
   committed_at_start_ = nodes_.watch().last_committed();
   archived_at_start_ = archive_end();
   archive_lags_ = false;
+  refusal_holds_ = false;
+  loss_is_explained_ = false;
 }
 
 void undelete_oracle::on_catch_up() { needed_ = nodes_.watch().last_committed(); }
@@ -129,10 +141,29 @@ void undelete_oracle::on_wait() {
 
 void undelete_oracle::on_refusal(const subtrees::refusal& refused, const tree::database& earlier,
                                  const subtrees::undelete_choices& choices, zxid_t begun_at,
-                                 const std::set<zxid_t>& written) {
+                                 const command_session& session) {
   const auto before = oracle_.tree_at(nodes_.history_up_to(begun_at).empty() ? earlier.zxid() : begun_at);
-  refusal_holds_ =
-      write_facts{earlier, *before, oracle_.changed_since(before->zxid(), written)}.justify(refused, choices);
+  const write_facts facts{.earlier = earlier,
+                          .before = *before,
+                          .contested = oracle_.changed_since(before->zxid(), session.written()),
+                          .has_lacked_room = has_lacked_room(),
+                          .enforces_quotas = world_.set.enforces_quotas,
+                          .session_has_ended = has_ended(session.id())};
+  refusal_holds_ = facts.justify(refused, choices);
+  // The earlier tree was verified, so no fault of the repository excuses this refusal.
+  oracle_.on_failure("undelete", refused.what(), !refusal_holds_);
+}
+
+void undelete_oracle::on_connect(const node& server) {
+  server_ = &server;
+  connected_us_ = world_.now_us();
+  cuts_before_ = world_.times("client cut off");
+}
+
+/// The session's timeout for a reply is shorter than many delays of the simulated network, so it proves nothing.
+void undelete_oracle::on_connection_lost(const command_session& session) {
+  loss_is_explained_ = session.has_timed_out() || (session.was_closed() && may_close(session));
+  oracle_.on_failure("undelete", "a serving node has closed its connection", !loss_is_explained_);
 }
 
 void undelete_oracle::require_state(const backup::undelete_plan& plan) const {
@@ -153,7 +184,7 @@ bool undelete_oracle::is_justified(const std::exception_ptr& failure, bool saw_g
 } catch (const subtrees::refusal&) {
   return refusal_holds_;
 } catch (const zkclient::connection_lost&) {
-  return true;  // Only the simulator's own session throws this, when it has got no reply.
+  return loss_is_explained_;
 } catch (const backup::archive_lags&) {
   return archive_lags_ && (source_lags_ || has_source_trimmed());
 } catch (const backup::node_log_trimmed&) {
@@ -170,6 +201,27 @@ bool undelete_oracle::is_justified(const std::exception_ptr& failure, bool saw_g
   return oracle_.is_ambiguous(request_.when);
 } catch (const std::runtime_error&) {
   return !request_.data.empty() && is_source_disturbed();
+}
+
+bool undelete_oracle::has_lacked_room() const {
+  return world_.set.small_memory != 0 || world_.times("disk low on space") != 0 ||
+         world_.times("disk filled by its node") != 0;
+}
+
+bool undelete_oracle::has_ended(session_id session) const {
+  for (const auto& record : nodes_.watch().committed()) {
+    wire::flat_message message(record.payload);
+    for (const auto change : message.get<wire::Transaction>().getChanges())
+      if (change.isCloseSession() && change.getCloseSession() == session) return true;
+  }
+  return false;
+}
+
+bool undelete_oracle::may_close(const command_session& session) const {
+  const bool has_served = server_->up && server_->dying.empty() && server_->role != commit::role::looking &&
+                          server_->turned_us < connected_us_;
+  if (!has_served || world_.times("client cut off") != cuts_before_) return true;
+  return session.last_request_bytes() > world_.set.max_request_bytes || has_lacked_room() || has_ended(session.id());
 }
 
 zxid_t undelete_oracle::archive_end() const {

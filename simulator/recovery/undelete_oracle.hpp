@@ -4,6 +4,7 @@
 #include <exception>
 
 #include "simulator/backups.hpp"
+#include "simulator/recovery/command_session.hpp"
 #include "simulator/recovery/oracle.hpp"
 
 namespace troupe::sim {
@@ -20,15 +21,20 @@ class undelete_oracle {
   void on_start();
   void on_catch_up();
   void on_wait();
-  /// The command's session has seen `begun_at` before its first read, and has made the transactions `written`.
+  /// The command's session has seen `begun_at` before its first read.
   void on_refusal(const subtrees::refusal&, const tree::database& earlier, const subtrees::undelete_choices&,
-                  zxid_t begun_at, const std::set<zxid_t>& written);
+                  zxid_t begun_at, const command_session&);
+  void on_connect(const node& server);
+  void on_connection_lost(const command_session&);
 
   void require_state(const backup::undelete_plan&) const;
   /// `saw_gap`: the log archive had a gap during the command.
   bool is_justified(const std::exception_ptr& failure, bool saw_gap) const;
 
  private:
+  bool has_lacked_room() const;
+  bool has_ended(session_id) const;
+  bool may_close(const command_session&) const;
   zxid_t archive_end() const;
   bool is_before_last_range() const;
   bool has_later_deletion_below() const;
@@ -49,6 +55,12 @@ class undelete_oracle {
   bool archive_lags_ = false;  ///< it ended before `needed_` after the last wait
   bool source_lags_ = false;   ///< likewise
   bool refusal_holds_ = false;
+  bool loss_is_explained_ = false;
+
+  // ---- when the command connected
+  const node* server_ = nullptr;
+  std::int64_t connected_us_ = 0;
+  std::uint64_t cuts_before_ = 0;
 };
 
 }  // namespace troupe::sim
