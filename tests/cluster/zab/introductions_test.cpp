@@ -91,6 +91,22 @@ TEST_CASE("restored data does not join the ensemble that it came from, but a nod
   }
 }
 
+TEST_CASE("a node that was removed before it got the founding record accepts only an ensemble that it has heard of") {
+  membership founded{{{1}, {2}, {3}}};
+  founded.identity = older_ensemble;
+  const log_record removal{make_zxid(2, 9), change_of_members(founded, {{1}, {2}}).end};
+  for (const bool has_heard : {false, true}) {
+    CAPTURE(has_heard);
+    node removed(3, 3, {.accepted_epoch = 1, .current_epoch = 1, .base = founded_at - 1, .last = founded_at - 1});
+    removed.link(2);
+    if (has_heard) removed.hear(2, 0, introduction{founding(founded.members, older_ensemble), true});
+    removed.link(1);
+    removed.hear(1, 0, introduction{removal, true});
+    CHECK(removed.dropped(1) == !has_heard);
+    CHECK(removed.peer.members().voters() == (has_heard ? 2 : 3));
+  }
+}
+
 TEST_CASE("a follower of wiped voters takes note of the ensemble of an observer that does not serve") {
   node wiped(1, 3, {.accepted_epoch = 1, .current_epoch = 1});
   wiped.link(2);
