@@ -19,13 +19,15 @@ add_dependencies(unit_tests test_history history_check)
 
 file(GLOB test_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 troupe_doctest(test_sim test_headers_actors SOURCES ${test_sources} LINK troupe_sim)
-add_test(NAME sim COMMAND test_sim)
-set_tests_properties(sim PROPERTIES LABELS simulation)
+add_test(NAME sim COMMAND test_sim --test-suite-exclude=seeds,same_seed)
+add_test(NAME sim/same_seed COMMAND test_sim --test-suite=same_seed)
+set_tests_properties(sim sim/same_seed PROPERTIES LABELS simulation COST 100)
 
 # Campaigns use all cores, and run alone: beside them, nodes of other tests stand still for seconds.
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 add_test(NAME sim/first_seeds COMMAND troupe-simulate --seeds 1..200 --jobs ${cores})
-add_test(NAME sim/seeds COMMAND troupe-simulate --seeds 201..1000 --jobs ${cores})
+add_test(NAME sim/seeds COMMAND test_sim --test-suite=seeds)
+set_tests_properties(sim/same_seed sim/seeds PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 set_tests_properties(sim/first_seeds sim/seeds PROPERTIES LABELS simulation)
 add_test(NAME sim/more_seeds COMMAND troupe-simulate --seeds 1001..6000 --jobs ${cores})
 set_tests_properties(sim/more_seeds PROPERTIES LABELS "simulation;soak")

@@ -1,0 +1,201 @@
+// The seeds of `./dev test --all` pass, and reach every fault, procedure and remedy. One campaign shows both.
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <iostream>
+#include <set>
+#include <thread>
+
+#include "simulator/campaign.hpp"
+
+namespace troupe::sim {
+
+namespace {
+
+using event_names = std::set<std::string>;
+
+event_names fault_events() {
+  return {"link broken",
+          "partition",
+          "one-way partition",
+          "clog",
+          "clog released",
+          "client cut off",
+          "repeated vote",
+          "crash",
+          "crash of all",
+          "crash in a write",
+          "crash in recovery",
+          "stop",
+          "rolling restart",
+          "pause",
+          "clock that drifts",
+          "wall clock jump",
+          "clock stands still",
+          "input that waits for answers",
+          "read that waits for memory",
+          "request that waits for memory",
+          "disk stalled",
+          "slow disk",
+          "delivered ahead of the disk",
+          "committed before the leader",
+          "writes beside a stalled leader's disk",
+          "leadership left a slow disk",
+          "leadership left a nearly full disk",
+          "disk: write error",
+          "disk: sync error",
+          "disk: disk full",
+          "disk low on space",
+          "disk filled by its node",
+          "refused: no space",
+          "refused: no permission",
+          "request too large",
+          "disk: commit lost",
+          "disk: sector lost",
+          "disk: sector kept",
+          "disk: sector of an older write",
+          "error of the disk in recovery",
+          "rot",
+          "rot on every node",
+          "records mended",
+          "damage healed at start",
+          "damaged records wanted",
+          "lost commit",
+          "wipe",
+          "wipe while another lags",
+          "older copy put back",
+          "older copy up to date",
+          "minority left dead",
+          "leader frozen",
+          "client moved",
+          "elected leader hidden",
+          "crash in a copy",
+          "truncation failed",
+          "slow frame",
+          "slow sync",
+          "write during a flush",
+          "session expired",
+          "session re-attached",
+          "watch event",
+          "subscription told of a transaction",
+          "subscription begun anew",
+          "tree compared under way",
+          "identity proved",
+          "session overdue",
+          "start of the release before",
+          "start of this release",
+          "subscription judged",
+          "persistent watch left again",
+          "watch removed",
+          "refused: quota",
+          "logged in by SASL",
+          "refused: wrong password",
+          "node marooned",
+          "marooned node restarted",
+          "refused: no quorum",
+          "session opened without a quorum",
+          "session leaves orphans",
+          "transaction without a session",
+          "members in groups",
+          "backups taken over",
+          "repository loses an object",
+          "command: backup now",
+          "command: verify",
+          "command: prune",
+          "command: undelete",
+          "command: check",
+          "command: restore",
+          "command: recover",
+          "command: recover online",
+          "two operators recover at once",
+          "command killed",
+          "undelete writes",
+          "restore of a path",
+          "check finds corrupt members",
+          "time passes in a step of the worker",
+          "log archived at a graceful stop",
+          "worker of a replaced ensemble writes",
+          "backup key changed",
+          "backup of another ensemble refused",
+          "ensemble replaced again",
+          "fork starts a timeline",
+          "clone kept out of the repository",
+          "moment restored"};
+}
+
+event_names procedure_events() {
+  return {"operator: add members",
+          "operator: give a standalone node an address",
+          "operator: remove a member",
+          "operator: replace a member",
+          "operator: shrink to one node",
+          "operator: scale by member sync",
+          "operator: promote or demote",
+          "operator: move to another machine",
+          "operator: move to another port",
+          "operator: update files",
+          "operator: change members by files",
+          "operator: stop members",
+          "operator: replace a disk",
+          "operator: replace a disk in calm",
+          "operator: lose a majority",
+          "operator: auto-bootstrap = false",
+          "operator: stop halfway",
+          "operator: replace two machines",
+          "retired machine booted",
+          "earlier directory put back",
+          "stray followed",
+          "stray gave way",
+          "recovered with a loss"};
+}
+
+event_names remedy_events() {
+  return {"remedy: start nodes",     "remedy: repair network",    "remedy: check disk and connection",
+          "remedy: free disk space", "remedy: repair disk",       "remedy: repair checkpoint volume",
+          "remedy: raise memory",    "remedy: renew certificate", "remedy: update members file",
+          "remedy: upgrade node",    "remedy: promote observer",  "remedy: add voter",
+          "remedy: equalize votes",  "remedy: repair repository"};
+}
+
+class seen_events {
+ public:
+  void run_seeds(const std::string& selection, std::uint64_t first, std::uint64_t last) {
+    campaign seeds;
+    seeds.scenario = selection;
+    seeds.first = first;
+    seeds.last = last;
+    seeds.jobs = static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
+    const auto result = run(seeds);
+    print(std::cout, seeds, result);
+    for (const auto& found : result.findings)
+      FAIL_CHECK("--seed " << found.seed << " --scenario " << draw_scenario(found.seed, selection).name() << " broke "
+                           << found.what);
+    if (!result.findings.empty()) explain(std::cout, seeds, result.findings.front());
+    for (const auto& [what, times] : result.counts)
+      if (times != 0) seen_.insert(what);
+  }
+
+  /// Runs more seeds, from 1 up to `last`, only while an event is missing.
+  void require(const event_names& wanted, const std::string& selection, std::uint64_t last) {
+    constexpr std::uint64_t batch = 20;
+    for (std::uint64_t first = 1; first <= last && !std::ranges::includes(seen_, wanted); first += batch)
+      run_seeds(selection, first, first + batch - 1);
+    for (const auto& what : wanted) CHECK_MESSAGE(seen_.contains(what), what, " never happened");
+  }
+
+ private:
+  event_names seen_;
+};
+
+TEST_CASE("the seeds pass, and every fault, procedure and remedy occurs in one" * doctest::test_suite("seeds")) {
+  seen_events seen;
+  seen.run_seeds("", 201, 1000);  // The test sim/first_seeds runs those before.
+  seen.require(procedure_events(), "procedures+none", 500);
+  seen.require(remedy_events(), "remedies", 600);
+  seen.require(fault_events(), "", 200);
+}
+
+}  // namespace
+
+}  // namespace troupe::sim
