@@ -12,22 +12,28 @@ target_compile_definitions(troupe_commands PRIVATE TROUPE_VERSION="${PROJECT_VER
 target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_operations_data troupe_operations_status troupe_cli troupe_migration troupe_zookeeper CLI11::CLI11 PRIVATE PkgConfig::libcurl)
 
 set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executables troupe and troupe-simulate are put")
-get_property(hot_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
 # Writes spend a sixth less CPU with jemalloc than with the C library's allocator. Sanitizers bring their own allocator.
 if(NOT TROUPE_SANITIZE)
-  pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
+  pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET GLOBAL jemalloc)
 endif()
 
-# troupe_executable(NAME LIBRARY [HOT_TARGETS...]): an installed program whose main function is in the library.
-function(troupe_executable name library)
-  add_executable(${name} allocator.cpp)
-  target_link_libraries(${name} PRIVATE ${library} troupe_warnings $<TARGET_NAME_IF_EXISTS:PkgConfig::jemalloc>)
+# troupe_link_for_speed(NAME [HOT_TARGETS...])
+function(troupe_link_for_speed name)
+  target_link_libraries(${name} PRIVATE $<TARGET_NAME_IF_EXISTS:PkgConfig::jemalloc>)
+  get_property(hot_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
   # Of a template that several objects instantiate, the linker keeps the first copy. Hot code comes first, so that it does not call the
   # less optimized copies of cold code.
   foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io
           troupe_sockets troupe_zookeeper ${ARGN})
     target_sources(${name} PRIVATE $<TARGET_OBJECTS:${target}>)
   endforeach()
+endfunction()
+
+# troupe_executable(NAME LIBRARY [HOT_TARGETS...]): an installed program whose main function is in the library.
+function(troupe_executable name library)
+  add_executable(${name} allocator.cpp)
+  target_link_libraries(${name} PRIVATE ${library} troupe_warnings)
+  troupe_link_for_speed(${name} ${ARGN})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${TROUPE_EXECUTABLE_DIRECTORY})
   # Otherwise CMake pads the RUNPATH for the installation with an empty entry, which makes the loader search the working directory.
   set_target_properties(${name} PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
@@ -45,7 +51,8 @@ set_target_properties(troupe PROPERTIES LINK_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}
 # `troupe simulate` starts this program, so a node can be built without the simulator.
 troupe_add_folder(troupe_simulate_main STATIC tools/simulate HEADERS pure COLD)
 target_link_libraries(troupe_simulate_main PUBLIC troupe_sim CLI11::CLI11)
-troupe_executable(troupe-simulate troupe_simulate_main troupe_client_core troupe_sim troupe_sim_disk troupe_history)
+set(troupe_simulator_targets troupe_client_core troupe_sim troupe_sim_disk troupe_history CACHE INTERNAL "")
+troupe_executable(troupe-simulate troupe_simulate_main ${troupe_simulator_targets})
 
 install(FILES ${CMAKE_SOURCE_DIR}/monitoring/alerts.yml ${CMAKE_SOURCE_DIR}/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe/monitoring COMPONENT troupe)

@@ -6,6 +6,7 @@ find_package(CLI11 REQUIRED)
 add_executable(bug_bank bank.cpp bug_bank.cpp)
 target_link_libraries(bug_bank PRIVATE troupe_sim CLI11::CLI11)
 troupe_compile(bug_bank COLD)
+troupe_link_for_speed(bug_bank ${troupe_simulator_targets})
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/planted_bugs.inc)  # in the copy that plant.py makes, where every library has the bugs
   add_test(NAME bugs/bank COMMAND bug_bank --check)
   set_tests_properties(bugs/bank PROPERTIES LABELS simulation TIMEOUT 1800)

@@ -19,6 +19,7 @@ add_dependencies(unit_tests test_history history_check)
 
 file(GLOB test_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 troupe_doctest(test_sim test_headers_actors SOURCES ${test_sources} LINK troupe_sim)
+troupe_link_for_speed(test_sim ${troupe_simulator_targets})
 add_test(NAME sim COMMAND test_sim --test-suite-exclude=seeds,same_seed)
 add_test(NAME sim/same_seed COMMAND test_sim --test-suite=same_seed)
 set_tests_properties(sim sim/same_seed PROPERTIES LABELS simulation COST 100)
