@@ -68,6 +68,11 @@ void add_recovery(options& o, random_stream& r) {
 }  // namespace
 
 options random_options(std::uint64_t seed, std::string_view selection) {
+  if (seed >= variant_step) {
+    auto variant = random_options(seed % variant_step, selection);
+    variant.seed = seed;
+    return variant;
+  }
   // Each option draws from a stream of its own, which `of` begins, so that a new one changes none of the others.
   random_stream r(seed, "");
   auto of = [&](const char* option) -> random_stream& {

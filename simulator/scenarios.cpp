@@ -65,7 +65,7 @@ scenario draw_scenario(std::uint64_t seed, std::string_view selection) {
   if (lots.empty())
     throw std::invalid_argument("'" + std::string(selection) +
                                 "' is not a scenario (`troupe simulate --list` names them)");
-  return lots[random_stream(seed, "scenario").draw(lots.size())];
+  return lots[random_stream(seed % variant_step, "scenario").draw(lots.size())];
 }
 
 }  // namespace troupe::sim

@@ -9,6 +9,9 @@
 
 namespace troupe::sim {
 
+/// Seeds that differ by a multiple of this are variants: they have the same scenario and options, but other random events.
+inline constexpr std::uint64_t variant_step = 1'000'000'000'000;
+
 enum class opening : std::uint8_t {
   faults,      ///< no operator acts
   procedures,  ///< ensemble_operator.hpp

@@ -12,6 +12,8 @@ namespace {
 
 /// A control run shows which bugs a seed cannot find. That pays off if so many bugs would run the seed.
 constexpr int bugs_worth_a_control = 3;
+/// A rare bug needs certain options. A change of the product gives the recorded seed other events, but keeps those options.
+constexpr std::uint64_t most_variants = 100;
 
 sim::report run_with(planted_bug bug, sim::stage& stage, const sim::options& options) {
   active_planted_bug = bug;
@@ -33,13 +35,19 @@ void bank::look_for(std::vector<search>& all, const listener& on_found) {
   do {
     run_round(std::exchange(round, {}), on_found);
     if (std::chrono::steady_clock::now() >= settings_.until) return;
-    for (auto& one : all) {
-      // Most bugs need few seeds, so the rounds begin short.
-      const auto length = settings_.jobs * std::min<std::uint64_t>(1 + one.tried / 20, 10);
-      for (const auto end = std::min(one.limit, one.tried + length); !one.found && one.tried < end; ++one.tried)
-        round.push_back({{one.scenario, settings_.from + one.tried}, &one});
-    }
+    for (auto& one : all)
+      if (!one.found) add_attempts(one, round);
   } while (!round.empty());
+}
+
+void bank::add_attempts(search& one, std::vector<attempt>& round) const {
+  // Most bugs need few seeds, so the rounds begin short.
+  const auto length = settings_.jobs * std::min<std::uint64_t>(1 + one.tried / 20, 10);
+  for (const auto end = std::min(one.limit, one.tried + length); one.tried < end; ++one.tried) {
+    if (one.recorded_seed != 0 && one.tried < most_variants)
+      round.push_back({{one.scenario, one.recorded_seed + (one.tried + 1) * sim::variant_step}, &one});
+    round.push_back({{one.scenario, settings_.from + one.tried}, &one});
+  }
 }
 
 void bank::run_round(std::vector<attempt> round, const listener& on_found) {

@@ -57,6 +57,7 @@ class bank {
     search* of = nullptr;  ///< null: a control run, without a bug
   };
 
+  void add_attempts(search&, std::vector<attempt>& round) const;
   void run_round(std::vector<attempt>, const listener& on_found);
   void run_controls(const std::set<run_id>&);
   std::vector<sim::report> run_all(const std::vector<attempt>&) const;

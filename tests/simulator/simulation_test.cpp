@@ -84,6 +84,16 @@ TEST_CASE("a seed with the name of its scenario is the same run") {
   CHECK(run(the_stage(), drawn).trace_hash == run(the_stage(), random_options(7, drawn.scenario.name())).trace_hash);
 }
 
+TEST_CASE("a variant of a seed has its scenario and options, and is another run") {
+  const auto original = random_options(7);
+  auto variant = random_options(7 + variant_step);
+  CHECK(draw_scenario(variant.seed, "").name() == original.scenario.name());
+  const auto expected = run(the_stage(), original).trace_hash;
+  CHECK(run(the_stage(), variant).trace_hash != expected);
+  variant.seed = original.seed;
+  CHECK(run(the_stage(), variant).trace_hash == expected);
+}
+
 TEST_CASE("a kind of fault that does not happen in a seed changes nothing in it") {
   // By the name that is counted when it happens. With so small a rate most are drawn at each step and never happen.
   const std::pair<int options::*, const char*> kinds[] = {{&options::break_link, "link broken"},
