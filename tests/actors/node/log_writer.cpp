@@ -37,8 +37,9 @@ struct trimmed_log : memory_log {
 struct log_writer_fixture {
   /// `checkpoint`: what a former life has left one of.
   explicit log_writer_fixture(std::uint32_t left_over = 0, zxid_t checkpoint = 0,
-                              std::size_t log_retain_bytes = 1 << 30) {
+                              std::size_t log_retain_bytes = 1 << 30, const char* repository = "") {
     node_config c;
+    c.backup.to = repository;
     c.min_free_bytes = min_free_bytes;
     c.trim_step = 1, c.log_retain = log_retain, c.log_retain_bytes = log_retain_bytes;
     auto log = std::make_unique<trimmed_log>(reusable);
@@ -227,6 +228,14 @@ TEST_CASE("the log writer keeps what the backups lack, until another node takes 
   REQUIRE(f.base_after_checkpoint(make_zxid(1, 9), all_of_epoch_1) == make_zxid(1, 2));
   f.self->send(f.writer, box(msg::backed_up{}));
   CHECK(f.base_after_checkpoint(make_zxid(1, 10), all_of_epoch_1) == make_zxid(1, 10 - log_retain));
+}
+
+TEST_CASE("a node with backups trims nothing before it knows what they lack") {
+  log_writer_fixture f(0, 0, 1 << 30, "/backups");
+  f.append(1, 1, 10);
+  REQUIRE(f.base_after_checkpoint(make_zxid(1, 9), all_of_epoch_1) == all_of_epoch_1.front());
+  f.self->send(f.writer, box(msg::backed_up{make_zxid(1, 2)}));
+  CHECK(f.base_after_checkpoint(make_zxid(1, 10), all_of_epoch_1) == make_zxid(1, 2));
 }
 
 TEST_CASE("the log writer never trims up to a record that a truncation removed") {

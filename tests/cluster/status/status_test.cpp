@@ -563,6 +563,10 @@ TEST_CASE("a learner that is behind is reported by how far it is") {
     s.report(2).role = node_role::looking;
     CHECK(s.says("is copying"));
     CHECK_FALSE(s.view.lag_of(2).has_value());
+    s.leader().learners[1].copied_percent = 42;
+    CHECK(s.says("(42 % copied)"));
+    s.leader().learners[1] = {2, sync_state::catching_up, make_zxid(1, 60)};
+    CHECK(s.says("(transactions left: 40)"));
   }
   SUBCASE("not following") {
     s.report(2).role = node_role::looking;
