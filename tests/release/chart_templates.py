@@ -282,7 +282,7 @@ class Templates(harness.CommandTest):
         self.assertEqual([name for (kind, name), one in objects.items() if kind == "Service" and monitored <= one["metadata"]["labels"].items()],
                          ["zk-zookeeper-headless"])
 
-    def test_a_hung_node_is_killed_soon_and_a_lost_pod_keeps_its_revision(self):
+    def test_a_hung_node_is_killed_soon_and_updates_are_rolling(self):
         objects = render({})
         self.assertEqual(container_of(objects)["livenessProbe"]["terminationGracePeriodSeconds"], 10)
         self.assertEqual(objects["StatefulSet", "zk-troupe"]["spec"]["updateStrategy"], {"type": "RollingUpdate"})

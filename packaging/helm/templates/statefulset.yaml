@@ -10,7 +10,6 @@ spec:
   replicas: {{ .Values.replicaCount }}
   # The first start of an ensemble needs all voters. Updates still go one by one.
   podManagementPolicy: Parallel
-  # Without a type, Kubernetes adds `partition: 0`. A pod that is lost during a stalled update would then return with the bad revision.
   updateStrategy: {{ .Values.updateStrategy | default (dict "type" "RollingUpdate") | toJson }}
   selector: {{ toJson $nodes }}
   # Nothing in here depends on replicaCount, so scaling restarts no pod.
