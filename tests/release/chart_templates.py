@@ -47,20 +47,20 @@ def container_of(objects):
     return pod_of(objects)["spec"]["containers"][0]
 
 
-class ClaimsApi(http.server.BaseHTTPRequestHandler):
-    """As much of an API server as `lookup` needs. Its only objects are the claims in `server.claims`."""
+class LookupApi(http.server.BaseHTTPRequestHandler):
+    """As much of an API server as `lookup` needs. It has the claims in `server.claims`, and `server.objects` by path."""
 
     def do_GET(self):
         def resources(version, *kinds):
             return {"groupVersion": version, "resources": [{"name": kind.lower() + "s", "kind": kind, "namespaced": True} for kind in kinds]}
-        body = {"/api/v1": resources("v1", "PersistentVolumeClaim"),
+        body = {"/api/v1": resources("v1", "PersistentVolumeClaim", "Service"),
                 "/apis/apps/v1": resources("apps/v1", "StatefulSet"),
                 "/version": {"major": "1", "minor": "33", "gitVersion": "v1.33.0"},
                 "/api": {"versions": ["v1"]},
                 "/apis": {"groups": []},
                 "/api/v1/namespaces/default/persistentvolumeclaims": {
                     "apiVersion": "v1", "kind": "PersistentVolumeClaimList", "items": [{"metadata": {"name": name}} for name in self.server.claims]},
-                }.get(self.path.partition("?")[0])
+                **self.server.objects}.get(self.path.partition("?")[0])
         self.send_response(200 if body else 404)
         self.send_header("Content-Type", "application/json")
         self.end_headers()
@@ -141,7 +141,8 @@ class Templates(harness.CommandTest):
 
     def test_a_single_node_is_marked_as_new_only_if_it_may_bootstrap(self):
         for values, marked in (({"config": None}, True), ({"config": {"auto-bootstrap": True}}, True), ({"config": {"auto-bootstrap": False}}, False),
-                               ({"takeOver": True}, False), ({"restore": {"from": "/a"}}, False), ({"mirror": {"servers": ["a:1"]}}, False)):
+                               ({"takeOver": True, "bitnamiLabels": True}, False), ({"restore": {"from": "/a"}}, False),
+                               ({"mirror": {"servers": ["a:1"]}}, False)):
             with self.subTest(values):
                 self.assertEqual("single-node" in render({"replicaCount": 1, **values})["ConfigMap", "zk-troupe-members"]["data"], marked)
 
@@ -167,8 +168,11 @@ class Templates(harness.CommandTest):
             with self.subTest(name):
                 self.assertRaisesRegex(AssertionError, name, render, values)
 
-    def test_an_install_that_mounts_none_of_the_old_volumes_is_refused(self):
-        api = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ClaimsApi)
+    def start_api(self):
+        """Returns the server, and a function that runs the chart's checks against it."""
+        api = http.server.ThreadingHTTPServer(("127.0.0.1", 0), LookupApi)
+        api.claims = []
+        api.objects = {}
         threading.Thread(target=api.serve_forever, daemon=True).start()
         self.addCleanup(api.server_close)
         self.addCleanup(api.shutdown)
@@ -177,10 +181,29 @@ class Templates(harness.CommandTest):
             if template.name != "checks.yaml":
                 template.unlink()
 
+        def check(values):
+            run(HELM, "template", "zk", chart, f"--set={values}", "--dry-run=server", "--kubeconfig=/dev/null", "--namespace=default",
+                f"--kube-apiserver=http://127.0.0.1:{api.server_port}", env={"HOME": str(self.dir)})
+        return api, check
+
+    def test_bitnamis_labels_are_demanded_even_if_its_statefulset_is_gone(self):
+        self.assertRaisesRegex(AssertionError, "bitnamiLabels: true", render, {"takeOver": True})
+        api, check = self.start_api()
+        api.claims = ["data-zk-troupe-0"]
+        api.objects = {"/api/v1/namespaces/default/services/zk-troupe-headless": {
+            "apiVersion": "v1", "kind": "Service", "metadata": {"labels": {"app.kubernetes.io/component": "zookeeper"}}}}
+        self.assertRaisesRegex(AssertionError, "bitnamiLabels: true", check, "takeOver=false")
+        check("takeOver=true,bitnamiLabels=true")
+        # The chart of 0.5.0 took over without that value.
+        api.objects = {"/apis/apps/v1/namespaces/default/statefulsets/zk-troupe": render({})["StatefulSet", "zk-troupe"]}
+        check("takeOver=true")
+
+    def test_an_install_that_mounts_none_of_the_old_volumes_is_refused(self):
+        api, check = self.start_api()
+
         def install(size, *suffixes):
             api.claims = [f"data-zk-troupe-{suffix}" for suffix in suffixes]
-            run(HELM, "template", "zk", chart, f"--set=replicaCount={size}", "--dry-run=server", "--kubeconfig=/dev/null", "--namespace=default",
-                f"--kube-apiserver=http://127.0.0.1:{api.server_port}", env={"HOME": str(self.dir)})
+            check(f"replicaCount={size}")
         self.assertRaisesRegex(AssertionError, "has left data-zk-troupe-1, data-zk-troupe-2: install", install, 1, 1, 2)
         self.assertRaisesRegex(AssertionError, "data-zk-troupe-0 is missing", install, 3, 3, 4)
         install(3, 1, 2)

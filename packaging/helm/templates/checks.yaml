@@ -126,8 +126,16 @@
 {{- fail (printf "the upgrade deletes the secret %s: copy it, and name the copy in auth.client.existingSecret" $secret) }}
 {{- end }}
 {{- end }}
-{{- if not .Values.bitnamiLabels }}
-{{- fail "a rollback would leave the Services without pods: add `bitnamiLabels: true` to your values, and keep it there" }}
 {{- end }}
+
+{{- /* ZooKeeper's StatefulSet may have been deleted before any check has run. Its Services then remain. */}}
+{{- if and (not .Values.bitnamiLabels) (or $isZooKeeper (not $present)) }}
+{{- $service := lookup "v1" "Service" $namespace (print $name "-headless") }}
+{{- if or .Values.takeOver (eq (dig "metadata" "labels" "app.kubernetes.io/component" "" $service) "zookeeper") }}
+{{- fail "a rollback would leave the Services without pods: add `bitnamiLabels: true` to your values, and keep it there. If Troupe's pods already run without that value, set takeOver=false instead" }}
+{{- end }}
+{{- end }}
+
+{{- if $isZooKeeper }}
 {{- fail (printf "all checks have passed, and ZooKeeper must stop now: run `kubectl delete statefulset -n %s %s --cascade=foreground`, which keeps the claims, and repeat this command" $namespace $name) }}
 {{- end }}
