@@ -52,6 +52,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not know whether ZooKeeper is sealed, and neither side may accept writes"
           action: "Start all nodes, and run `troupe migrate cutover` again. See docs/live-migration.md."
+      - alert: TroupeMigrationHold
+        # The hold has no timeout. Nodes that have released their clients report 2.
+        expr: max by (job) (troupe_migration_hold) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "`troupe migrate back` holds all writes and new sessions of {{ $labels.job }}"
+          action: "Start ZooKeeper on the export, or cancel the hold: `troupe status` prints the commands. See docs/from-zookeeper.md."
       - alert: TroupeDiskNearlyFull
         expr: troupe_disk_free_bytes < 2 * troupe_disk_reserve_bytes
         labels: {severity: critical}

@@ -60,3 +60,15 @@ tests:
         exp_samples:
           - {labels: '{job="after"}', value: 1}
           - {labels: '{job="broken"}', value: 2}
+  # A hold raises one alert for its ensemble, until it ends.
+  - interval: 1m
+    input_series:
+      - {series: 'troupe_migration_hold{job="held", instance="a"}', values: "0 1x5"}
+      - {series: 'troupe_migration_hold{job="held", instance="b"}', values: "0 1x5"}
+      - {series: 'troupe_migration_hold{job="cancelled", instance="a"}', values: "1 1 0x4"}
+      - {series: 'troupe_migration_hold{job="returned", instance="a"}', values: "1 1 2x4"}
+    promql_expr_test:
+      - expr: sum by (job) (ALERTS{alertname="TroupeMigrationHold", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{job="held"}', value: 1}
