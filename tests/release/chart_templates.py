@@ -353,6 +353,16 @@ class PodScript(harness.CommandTest):
             self.assertEqual(self.call(f"id=2 size=3; probe() {{ echo 'critical [node-fenced]: node {node} does not serve'; }}\n"
                                        "announce() { echo held; exit; }; hold; echo left"), (0, expected))
 
+    def test_no_pod_is_held_on_the_way_back_to_zookeeper(self):
+        self.assertEqual(self.call("id=2 size=3; probe() { [[ $2 != *verbose ]] || echo 'critical [migration-hold]: '; }\n"
+                                   "announce() { echo held; exit; }; hold; echo left"), (0, "left\n"))
+
+    def test_a_node_keeps_its_directory_when_that_gets_an_export(self):
+        (self.dir / "data/version-2").mkdir(parents=True)
+        self.assertEqual(self.call("echo $data"), (0, f"{self.dir}/troupe\n"))
+        self.write("", "data/identity")
+        self.assertEqual(self.call("id=2; read_rank; echo $data $rank"), (0, f"{self.dir}/data none\n"))
+
     def test_every_pod_that_stays_removes_the_dropped_members(self):
         self.write("3", "size")
         for node, expected in (2, "removes\n"), (4, ""):

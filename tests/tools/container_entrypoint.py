@@ -139,6 +139,15 @@ class EntryPoint(ZooCfgTest):
         self.assertIn("auto-bootstrap = false", out.splitlines(), err)
         self.assertIn("it waits for a member", err)
 
+    def test_the_generated_zoo_cfg_names_the_directory_of_zookeepers_log_only_if_that_has_one(self):
+        self.mount("data", "datalog")
+        for file, expected in ("data/version-2/snapshot.0", '["/data"]'), ("datalog/version-2/log.1", '["/data", "/datalog"]'):
+            self.touch(file)
+            of_node = self.dry_run(ZOO_SERVERS="127.0.0.1:2888:3888,127.0.0.2:2888:3888")[1]
+            of_command = harness.run("node", f"--zoo-cfg={self.dir}/data/troupe-zoo.cfg", "--print-config")[1]
+            for config in of_node, of_command:
+                self.assertIn("zookeeper-dirs = " + expected, config.replace(str(self.dir), ""))
+
     def test_nodes_that_name_their_directories_may_share_a_volume(self):
         self.touch(f"{OWN}/data-1/troupe/identity")
         self.printed(self.variables(2))
