@@ -106,10 +106,10 @@ release() {
   ! has_part deb || tests+='|^package/debian$'
   ! has_part embedded || tests+='|^package/'
   has_part deb || skipped=(-E '^package/debian$')
-  ! has_part chart || needed+=(zookeeper default-jre-headless)
   ! has_part kubelet || tests+='|^release/real_kubelet$' needed+=(qemu-system-x86 mmdebstrap e2fsprogs)
   ! has_part kubelet || has_part chart || parts+=(chart)
   ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
+  ! has_part image || needed+=(zookeeper default-jdk-headless libcurator-recipes-java)
   ! has_part client || needed+=(clang libgtest-dev)
   ! has_part arm64 || needed+=(qemu-user)
   step "install"

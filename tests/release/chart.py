@@ -4,6 +4,7 @@ import json
 import logging
 import re
 import secrets
+import shlex
 import shutil
 import subprocess
 
@@ -17,9 +18,11 @@ import runbook
 import zoo_servers
 from artifacts import VERSION, run
 from chart_templates import released_chart
+from cluster_ip import ClusterIp
 from control_plane import ControlPlane
 from image import LoadedImage
-from kubelet import GATEWAY, Kubelet
+from kept_locks import kept_locks
+from kubelet import GATEWAY, ZOOKEEPER_IMAGE, Kubelet
 from under_writes import UnderWrites
 
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)
@@ -35,6 +38,22 @@ def domain(release):
 def claim_named(name):
     return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name},
             "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}}
+
+
+def pod_like_bitnamis(zookeeper):
+    """It has Bitnami's user and paths, and also needs the file myid in a volume that is not empty."""
+    lines = ["dataDir=/bitnami/zookeeper/data", *zoo_servers.COMMON_LINES.split(),
+             *(f"server.{n}=zk-zookeeper-{n - 1}.zk-zookeeper-headless.default.svc.cluster.local:2888:3888;2181" for n in zookeeper.nodes)]
+    script = f"printf '%s\\n' {shlex.join(lines)} > /tmp/zoo.cfg && exec {shlex.join(zookeeper.command('/tmp/zoo.cfg'))}"
+    probe = "exec 3<> /dev/tcp/127.0.0.1/2181 && echo ruok >&3 && grep imok <&3"
+    return {"securityContext": {"runAsNonRoot": True, "runAsUser": 1001, "runAsGroup": 1001, "fsGroup": 1001,
+                                "seccompProfile": {"type": "RuntimeDefault"}},
+            "volumes": [{"name": "tmp", "emptyDir": {}}],
+            "containers": [{"name": "zookeeper", "image": ZOOKEEPER_IMAGE, "command": ["bash", "-c"], "args": [script],
+                            "ports": [{"name": "client", "containerPort": 2181}],
+                            "readinessProbe": {"exec": {"command": ["bash", "-c", probe]}, "timeoutSeconds": 5},
+                            "volumeMounts": [{"name": "data", "mountPath": "/bitnami/zookeeper"}, {"name": "tmp", "mountPath": "/tmp"}],
+                            "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}]}
 
 
 class ShortConnects(SequentialThreadingHandler):
@@ -461,16 +480,13 @@ class Chart(UnderWrites):
         """A release with the names and the selector of Bitnami's chart, and with the files of these servers in its claims."""
         size = len(zookeeper.nodes)
         labels = {"app.kubernetes.io/name": "zookeeper", "app.kubernetes.io/instance": "zk", "app.kubernetes.io/component": "zookeeper"}
-        objects = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "zk-zookeeper" + suffix},
+        objects = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "zk-zookeeper" + suffix, "labels": labels},
                     "spec": {"selector": labels, "ports": [{"name": "tcp-client", "port": 2181, "targetPort": "client"}], **more}}
-                   for suffix, more in (("", {}), ("-headless", {"clusterIP": "None"}))]
+                   for suffix, more in (("", {}), ("-headless", {"clusterIP": "None", "publishNotReadyAddresses": True}))]
         claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "8Gi"}}}}
         objects.append({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "zk-zookeeper"}, "spec": {
             "replicas": size, "serviceName": "zk-zookeeper-headless", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
-            "volumeClaimTemplates": [claim], "template": {"metadata": {"labels": labels}, "spec": {
-                "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}},
-                "containers": [{"name": "zookeeper", "image": "mirror.example/zookeeper:3.9",
-                                "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}]}}}})
+            "volumeClaimTemplates": [claim], "template": {"metadata": {"labels": labels}, "spec": pod_like_bitnamis(zookeeper)}}})
         chart = artifacts.scratch()
         (chart / "Chart.yaml").write_text("{apiVersion: v2, name: zookeeper, version: 1.0.0}")
         (chart / "templates").mkdir()
@@ -489,6 +505,7 @@ class Chart(UnderWrites):
         self.assertRaisesRegex(AssertionError, "all checks have passed", self.api.shell, upgrade)
         self.assertEqual(self.api.call("GET", "services/zk-zookeeper")["spec"]["selector"]["app.kubernetes.io/component"], "zookeeper")
         self.api.shell(stop)
+        self.assert_refused("bitnamiLabels: true", "nameOverride=zookeeper")
         self.kubelet.unschedulable.clear()
         self.api.shell(repeat)
         self.settle_set("zk-zookeeper", size)
@@ -518,6 +535,33 @@ class Chart(UnderWrites):
         for values in "replicaCount=3", "fullnameOverride=zk-zookeeper":
             self.assert_refused("set fullnameOverride=zk-zookeeper,nameOverride=zookeeper", values)
 
+    def return_to_bitnami(self, size, restarted):
+        """The container of the pod `restarted` dies between the export and the rollback."""
+        export, *rollback = self.manual("Return to Bitnami's chart", REVISION=1).block("sh").splitlines()
+        service = ClusterIp(self.kubelet, "zk-zookeeper")
+        self.addCleanup(service.close)
+        with kept_locks(self, service.host):
+            printed = self.api.shell(export.removesuffix("&&"))
+            self.assertIn("kubectl delete statefulset", printed)
+            self.assertNotRegex(printed, "rsync|systemctl")
+            pod = self.kubelet.pods[restarted]
+            pod.crash()
+            self.wait(lambda: not pod.crashed.is_set() and pod.status == ("Running", True), "the node serves beside its export")
+            self.api.shell("\n".join(rollback))
+            self.wait(lambda: [(one.container["image"], bool(harness.mode_of((one.address, 2181)))) for one in self.nodes()]
+                      == [(ZOOKEEPER_IMAGE, True)] * size, "all servers of ZooKeeper serve")
+
+    def test_clients_keep_their_locks_on_the_way_back_to_bitnamis_ensemble(self):
+        zookeeper = zoo_servers.ZooKeeper()
+        self.addCleanup(zookeeper.close)
+        zookeeper.up()
+        run(harness.EXECUTABLE, "cli", "-server", zookeeper.connect, "create /a old")
+        zookeeper.kill()
+        self.install_like_bitnami(zookeeper)
+        self.take_over(3)
+        self.replace("zk-zookeeper-1", lose_volume=True)  # ZooKeeper has never used the new volume.
+        self.return_to_bitnami(3, restarted="zk-zookeeper-1")
+
     def take_over_standalone_server(self, size):
         zookeeper = zoo_servers.ZooKeeper(size=1)
         self.addCleanup(zookeeper.close)
@@ -529,8 +573,9 @@ class Chart(UnderWrites):
         self.assertIn("alone", self.troupe(f"zk-zookeeper-{size - 1}", "cli", "get /a"))
         return volume
 
-    def test_bitnamis_standalone_server_becomes_three_nodes(self):
+    def test_bitnamis_standalone_server_becomes_three_nodes_and_returns(self):
         self.take_over_standalone_server(3)
+        self.return_to_bitnami(1, restarted="zk-zookeeper-0")
 
     def test_bitnamis_standalone_server_is_taken_over_and_outdated_data_is_refused(self):
         volume = self.take_over_standalone_server(1)
@@ -546,7 +591,7 @@ class Chart(UnderWrites):
         self.wait_for_log("zk-zookeeper-0", "set takeOver=true")
 
         self.kubelet.unschedulable.add("zk-zookeeper-0")
-        self.api.shell(self.manual("Return to Bitnami's chart", REVISION=1).block("sh"))
+        self.api.shell(self.manual("Return to Bitnami's chart", REVISION=1).block("sh").split("\n", 1)[1])  # without an export
         restored = self.api.call("GET", "statefulsets/zk-zookeeper", group="apis/apps/v1")["spec"]["selector"]["matchLabels"]
         self.assertEqual(self.api.call("GET", "services/zk-zookeeper")["spec"]["selector"], restored)
 

@@ -3,13 +3,20 @@
 import json
 import os
 import pathlib
+import re
+import shutil
 import signal
 import subprocess
 import unittest
 
 import artifacts
 import harness
+import runbook
+import zoo_servers
 from artifacts import MACHINE, VERSION, run
+from kept_locks import kept_locks
+
+SUPERUSER_FLAG = "-Dzookeeper.DigestAuthenticationProvider.superDigest=" + zoo_servers.SUPER_DIGEST
 
 
 class LoadedImage:
@@ -23,6 +30,24 @@ class LoadedImage:
 
     def create(self):
         return run(*self.buildah, "from", "--pull-never", self.id).strip()
+
+
+class FormerImage(zoo_servers.ZooKeeper):
+    """Stands for an image of ZooKeeper: the servers run as its user, on the directories that Troupe's containers mount.
+
+    It is an ensemble, because a standalone ZooKeeper 3.8.0 never answers a client that connects while it starts."""
+
+    def __init__(self, uid, log_folder):
+        super().__init__()
+        self.uid = uid
+        for node in self.nodes:
+            self.path(node, log_folder).mkdir(exist_ok=True)
+            with open(self.path(node, "zoo.cfg"), "a") as file:
+                print(f"dataLogDir={self.path(node, log_folder)}", file=file)
+        run("chown", "-R", f"{uid}:{uid}", self.directory)
+
+    def command(self, zoo_cfg):
+        return ["setpriv", f"--reuid={self.uid}", f"--regid={self.uid}", "--clear-groups", *super().command(zoo_cfg)]
 
 
 class Image(unittest.TestCase):
@@ -121,6 +146,53 @@ class Image(unittest.TestCase):
         self.check([self.start("/bitnami/zookeeper", ZOO_SERVER_ID=n, ZOO_SERVERS=servers, ZOO_PORT_NUMBER=2120 + n,
                                ALLOW_ANONYMOUS_LOGIN="yes", ZOO_ADMINSERVER_ENABLED="false")
                     for n in (1, 2, 3)], [2121, 2122, 2123])
+
+    def stopped_zookeeper(self, uid, log_folder):
+        zookeeper = FormerImage(uid, log_folder)
+        self.addCleanup(zookeeper.close)
+        zookeeper.up()
+        run(harness.EXECUTABLE, "cli", "-server", zookeeper.host(1), "create /a old")
+        zookeeper.kill()
+        run("install", "-d", "-o", uid, zookeeper.data(1) / "troupe")
+        run(harness.EXECUTABLE, "import", f"--zookeeper={zookeeper.data(1)}", f"--zookeeper-log={zookeeper.path(1, log_folder)}",
+            f"--into={zookeeper.data(1)}/troupe")
+        return zookeeper
+
+    def go_in_and_back(self, zookeeper, data_dir, start):
+        """`start` starts the container that replaces one server."""
+        old_logs = set(pathlib.Path(zookeeper.directory).glob("*/*/version-2/log.*"))
+        containers = [(start(node), self.container) for node in zookeeper.nodes]
+        zookeeper.wait_for_all()
+        manual = runbook.Runbook("install.md", "Return to ZooKeeper's image", None, {"/data": data_dir, "super:PASSWORD": zoo_servers.SUPERUSER})
+        command = re.search("troupe migrate back [^|]*", manual.block("sh"))[0].split()
+        with kept_locks(self, zookeeper.connect):
+            for inside, _ in containers:
+                self.assertNotRegex(run(*inside, *command), "rsync|systemctl")
+            self.assertEqual({file.exists() for file in old_logs}, {False})
+            self.assertIn("Mode:", run(*inside, *self.image.config["Healthcheck"]["Test"][1:]))
+            for _, container in containers:
+                container.terminate()
+            harness.wait_until(lambda: not any(harness.four_letter_word(one, "srvr") for one in zookeeper.addresses), "the nodes have stopped")
+            zookeeper.up()
+        run(harness.EXECUTABLE, "cli", "-server", zookeeper.host(len(containers)), "create /b new")
+        zookeeper.kill()
+        again = subprocess.run([*inside, "timeout", "60", *self.image.config["Entrypoint"]], stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        self.assertIn("ZooKeeper has run since", again.stderr)
+
+    def test_clients_keep_their_locks_on_the_way_back_to_the_official_image(self):
+        zookeeper = self.stopped_zookeeper(1000, "datalog")
+        for folder in "data", "datalog":  # The third container has new volumes.
+            shutil.rmtree(zookeeper.path(3, folder, "version-2"))
+        self.go_in_and_back(zookeeper, "/data", lambda node: self.start(
+            "/data", "--user=1000", f"--volume={zookeeper.path(node, 'datalog')}:/datalog", data=zookeeper.data(node), ZOO_MY_ID=node,
+            ZOO_SERVERS=" ".join(map(zookeeper.server_line, zookeeper.nodes)), ZOO_ADMINSERVER_ENABLED="false", JVMFLAGS=SUPERUSER_FLAG))
+
+    def test_clients_keep_their_locks_on_the_way_back_to_bitnamis_image(self):
+        zookeeper = self.stopped_zookeeper(1001, "data")
+        servers = ",".join(re.search("=(.*);", zookeeper.server_line(node))[1] for node in zookeeper.nodes)
+        self.go_in_and_back(zookeeper, "/bitnami/zookeeper/data", lambda node: self.start(
+            "/bitnami/zookeeper", "--user=1001", data=zookeeper.path(node), ZOO_PORT_NUMBER=zookeeper.address(node)[1], ZOO_SERVER_ID=node,
+            ZOO_SERVERS=servers, ALLOW_ANONYMOUS_LOGIN="yes", ZOO_ADMINSERVER_ENABLED="false", JVMFLAGS=SUPERUSER_FLAG))
 
 
 if __name__ == "__main__":

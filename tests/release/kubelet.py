@@ -1,8 +1,8 @@
 """Stands in for the scheduler, the kubelet, storage and DNS.
 
 Each pod runs its real commands, probes and hooks in the image's read-only root, as its user, at a new address in a network namespace
-of its own. Mounted ConfigMaps and Secrets are updated until the pod terminates. Resource limits, network policies, service addresses
-and sidecars are not imitated.
+of its own. Mounted ConfigMaps and Secrets are updated until the pod terminates. Resource limits, network policies and sidecars
+are not imitated. cluster_ip.py has the address of a Service.
 """
 
 import base64
@@ -26,6 +26,8 @@ NETWORK = ipaddress.ip_network("10.77.0.0/16")
 GATEWAY = NETWORK[1]
 POLL_S = 0.5
 UPDATE_S = 3
+# A container of this image has the machine's programs, which include Debian's ZooKeeper.
+ZOOKEEPER_IMAGE = "mirror.example/zookeeper:3.9"
 
 
 class Pod:
@@ -34,6 +36,7 @@ class Pod:
         self.api = kubelet.api
         self.name = described["metadata"]["name"]
         self.uid = described["metadata"]["uid"]
+        self.labels = described["metadata"]["labels"]
         self.spec = described["spec"]
         self.container = self.spec["containers"][0]
         self.device = f"pod{number}"
@@ -99,7 +102,12 @@ class Pod:
 
     def _mount(self, container):
         root = self.directory / container["name"]
-        bind(self.kubelet.image_root, root)
+        if container["image"] == ZOOKEEPER_IMAGE:
+            bind(scratch(), root)
+            for name in filter(os.path.exists, ("/bin", "/etc", "/lib", "/lib64", "/usr")):
+                bind(name, root / name[1:], read_only=True)
+        else:
+            bind(self.kubelet.image_root, root)
         with self.kubelet.mounting:
             mount_system(root)
             for name in "etc/hosts", "etc/nsswitch.conf":
@@ -123,14 +131,17 @@ class Pod:
         with open(self.log, "ab") as log:
             return subprocess.Popen([*self.inside(container), *command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
+    def port(self, name):
+        number, = (port["containerPort"] for port in self.container["ports"] if port["name"] == name)
+        return number
+
     def _passes(self, probe):
         if probe is None:
             return True
         if "exec" in probe:
             command = ["timeout", str(probe["timeoutSeconds"]), *self.inside(), *probe["exec"]["command"]]
             return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True).returncode == 0
-        name = (probe.get("httpGet") or probe["tcpSocket"])["port"]
-        port, = (port["containerPort"] for port in self.container["ports"] if port["name"] == name)
+        port = self.port((probe.get("httpGet") or probe["tcpSocket"])["port"])
         try:
             if "tcpSocket" in probe:
                 socket.create_connection((self.address, port), probe["timeoutSeconds"]).close()
