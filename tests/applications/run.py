@@ -83,7 +83,8 @@ def run_scenario(application: Application, name: str, server: str, options: argp
             application.sessions = sessions = Sessions(application)
             sessions.update()
             # ZooKeeper's `cons` leaves out the connections of the TLS port.
-            assert sessions.followed or server == CONTROL, "no process of the application owns an ephemeral znode"
+            is_unlisted = application.uses_tls and server != TROUPE
+            assert sessions.followed or is_unlisted, "no process of the application owns an ephemeral znode"
             work.take_longest_pause_s()
             report(event, SURVIVED)
             for event, act in events.plan(application, server, options.events).items():

@@ -104,6 +104,7 @@ class Application:
 
     version = ""
     left_out = ()  # events that do not apply
+    uses_tls = False
     work_znodes = ""  # a regular expression for the paths of the znodes that hold its work
     classpath = ""
     driver = None

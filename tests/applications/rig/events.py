@@ -13,10 +13,11 @@ from kazoo.exceptions import KazooException
 
 import harness
 import raw_client as raw
+import zoo_servers
 from application import GROUP, SESSION_TIMEOUT_MS, Application, wait_for
 from mirror_nodes import MirrorNodes
 from results import CONTROL, MIGRATION, RESTARTED, TROUPE, UNAFFECTED
-from servers import DISK_BYTES, MEMORY_MIB, Troupe, close_and_keep_logs, superuser
+from servers import DISK_BYTES, MEMORY_MIB, Troupe, close_and_keep_logs, ephemeral_owners, superuser
 
 SEQUENTIAL = 2
 FILLER_BYTES = 500_000
@@ -191,6 +192,36 @@ def way_back(application, work):
     live_migration(application, work)
 
 
+def _troupe(*arguments):
+    code, out, errors = harness.run(*arguments)
+    assert code == 0, out + errors
+
+
+def in_place(application, work):
+    """Troupe replaces ZooKeeper on its files and ports, and ZooKeeper returns there. No session may end."""
+    servers = application.servers
+    active = _active(application)
+    owners = ephemeral_owners(servers.connect)
+    servers.stop()
+    _troupe("import", *(f"--zookeeper={servers.data(node)}" for node in servers.nodes),
+            *(f"--into={servers.data(node)}/troupe" for node in servers.nodes))
+    servers.executable = harness.EXECUTABLE
+    servers.up()
+    work.check()
+    for node in servers.nodes:
+        _troupe("migrate", "back", "--in-place", f"--zoo-cfg={servers.path(node, 'zoo.cfg')}", *servers.flags,
+                "--auth=" + zoo_servers.SUPERUSER, "--yes")
+    servers.stop()
+    servers.executable = None
+    servers.up()
+    work.check()
+    assert _active(application) == active, "another process has become active"
+    # The failover lasts until the killed process's session expires, so a session that has not reconnected has expired too.
+    own_failover(application, work)
+    ended = owners - ephemeral_owners(servers.connect)
+    assert len(ended) == 1, f"{len(ended)} of {len(owners)} sessions have ended, but one process was killed"
+
+
 # The longest pause, and the servers' CPU time and memory, are measured over these.
 COMMON = {"killed-leader": killed_leader, "frozen-leader": frozen_leader, "rolling-restart": rolling_restart}
 LIMITS = {"full-disks": full_disks, "full-memory": full_memory}
@@ -203,7 +234,10 @@ def plan(application: Application, server: str, selected: list[str] | None) -> d
     def applicable(events: dict[str, Callable]) -> dict[str, Callable]:
         return {event: act for event, act in events.items() if event not in application.left_out}
 
-    if server == MIGRATION:
+    if server == MIGRATION and application.uses_tls:
+        # The rig's mirror has no TLS port.
+        events = applicable({"in-place": in_place}) | application.own_events(CONTROL)
+    elif server == MIGRATION:
         events = applicable(MIGRATIONS)
     else:
         # ZooKeeper has no state of full memory from which it returns.

@@ -89,10 +89,12 @@ class Measured(zoo_servers.ZooServers):
         super().close(failed)
 
 
-class ZooKeeper(Measured):
-    def command(self, zoo_cfg):
-        return zookeeper_command(zoo_cfg, self.flags)
-
-
 class Troupe(Measured, zoo_servers.Troupe):
     pass
+
+
+class ZooKeeper(Measured):
+    executable = None  # Troupe's, while it runs in ZooKeeper's place
+
+    def command(self, zoo_cfg):
+        return Troupe.command(self, zoo_cfg) if self.executable else zookeeper_command(zoo_cfg, self.flags)

@@ -15,7 +15,8 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="k
 
 
 class Scenario(kafka.Scenario):
-    left_out = (*events.LIMITS, *events.MIGRATIONS)
+    left_out = tuple(events.LIMITS)
+    uses_tls = True
     with_acls = True
 
     def configure_servers(self, servers):
