@@ -8,6 +8,7 @@
 #include "cluster/tree/made_znodes.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
+#include "persistence/lmdb/row_prefetch.hpp"
 
 namespace troupe::persistence {
 
@@ -19,17 +20,6 @@ constexpr std::size_t share_from = std::size_t{8} << 20, most_threads = 4;
 constexpr std::size_t range_bytes = std::size_t{1} << 20, range_rows = 4096;
 constexpr std::size_t drop_resident_after = std::size_t{12} << 20;  // of all threads together
 constexpr std::size_t max_ranges_ahead = 32;
-
-/// The next page of the file mostly has the next rows, from its end downwards, which no processor foresees.
-void fetch_page_ahead(std::string_view row) {
-  constexpr std::uintptr_t page_bytes = 4096;
-  constexpr std::uintptr_t cache_line = 64;
-  const auto begin = reinterpret_cast<std::uintptr_t>(row.data()) + page_bytes;
-  for (auto at = begin; at < begin + std::min(row.size(), page_bytes); at += cache_line)
-    __builtin_prefetch(reinterpret_cast<const void*>(at));
-  // g++ takes a function that only prefetches for one without an effect, and drops the calls.
-  asm volatile("");
-}
 
 }  // namespace
 
@@ -60,6 +50,7 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
   const auto txn = env_->begin(table_txn::mode::read);
   const auto c = txn->cursor(index_of(nodes));
   std::size_t taken = 0;
+  row_prefetch ahead;
   for (bool any = c->at_or_after(wanted.first); any && c->key() <= wanted.last; any = c->next()) {
     if (++taken > range_rows ||
         out.bytes > 2 * range_bytes) {  // serials are not spread evenly: others may help with the rest
@@ -68,7 +59,7 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
       if (middle < wanted.last) rest.push_back({middle + 1, wanted.last});
       break;
     }
-    fetch_page_ahead(c->value());
+    ahead.before(c->value());
     const auto bytes = verified(nodes, c->key(), c->value());
     out.sum.add(nodes, c->key(), c->value());
     out.bytes += c->value().size();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include "persistence/lmdb/row_prefetch.hpp"
+
 namespace troupe::persistence {
 
 namespace {
@@ -74,11 +76,13 @@ zab::zab_peer::log_read_result lmdb_log::reading::finish() {
   mapped_records found;  // the values stay where they are while the transaction lives
   std::size_t bytes = 0;
   auto last = out.position;
+  row_prefetch ahead;
   // A flush may have committed records after `last_`. The journal serves those until the flush has ended.
   for (; any && last != last_ && (found.empty() || bytes < max_bytes_); any = cursor.next()) {
     const auto zxid = cursor.zxid();
     if (!follows(last, zxid))
       rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
+    ahead.before(cursor.value());
     const auto payload = verified_payload(*env_, zxid, cursor.value());
     if (!found.empty() && bytes + payload.size() > max_bytes_) break;  // peers refuse a frame with two large ones
     found.emplace_back(zxid, payload);
