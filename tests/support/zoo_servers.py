@@ -99,6 +99,13 @@ class ZooServers(harness.Servers):
                 file.unlink()
             self.path(node, "zoo.cfg").write_text(f"dataDir={self.data(node)}\n{COMMON_LINES}{self.lines}\n{members}")
 
+    def wipe(self, *nodes: int) -> None:
+        """Kills the nodes, and deletes their data."""
+        self.kill(*nodes)
+        for node in nodes or self.nodes:
+            shutil.rmtree(self.data(node))
+        self.reset_configuration(*nodes)
+
     # ---- processes
 
     def pid(self, node: int) -> int:
