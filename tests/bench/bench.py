@@ -10,6 +10,7 @@ import sys
 import chart
 import isolation
 import points
+import recovery
 import servers
 import tables
 import workloads
@@ -33,6 +34,7 @@ def arguments():
                     "ZOOKEEPER_VERSION in the environment names another release." % servers.ZOOKEEPER_VERSION,
         epilog="\n".join("%-13s %s" % (group, " ".join(members)) for group, members in points.SELECTIONS.items()) +
         "\n\n./dev bench isolation --help: one client's latency during floods and faults"
+        "\n./dev bench recovery --help: restarts, joins, backups and restores of large trees"
         "\n./dev bench workloads --help: models of eight applications, with limited memory and bandwidth")
     parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone instructions)")
     parser.add_argument("--write", action="store_true",
@@ -142,6 +144,8 @@ def main():
         signal.signal(number, lambda got, _: sys.exit("ended by " + signal.Signals(got).name))
     if sys.argv[1:2] == ["workloads"]:
         return workloads.main(sys.argv[2:])
+    if sys.argv[1:2] == ["recovery"]:
+        return recovery.main(sys.argv[2:])
     how = arguments()
     print("Measuring on %s." % servers.this_cpu())
     failed, fallen = [], []

@@ -21,16 +21,8 @@ from load_points import LOADS, run_of
 MANY = ("--clients", 8, "--depth", 128)
 
 
-def last_path(count):
-    """Of the znodes that `zkload --fill` makes."""
-    directory, leaf = divmod(count - 1, 1000)
-    return "/zkload/a%d/b%03d/n%03d" % (directory // 1000, directory % 1000, leaf)
-
-
-def restart(ensemble, path, cold=False):
+def restart(ensemble, path):
     ensemble.kill_all()
-    if cold:
-        ensemble.drop_cached_files()
     return {"value": servers.seconds_to_first_read(ensemble, path), "mb": ensemble.resident_mb()}
 
 
@@ -38,16 +30,13 @@ def fill(machine, how):
     count = how.size(1_000_000)
 
     def measure(ensemble):
-        runs = (run_of(servers.zkload(ensemble, "--fill", count, *MANY)),
-                restart(ensemble, last_path(count)), restart(ensemble, last_path(count), cold=True))
+        run = run_of(servers.zkload(ensemble, "--fill", count, *MANY))
         ensemble.kill_all()  # Its garbage collection and snapshots would disturb the other side.
-        return runs
+        return run
 
     turns = [list(map(measure, machine.all(fresh=True))) for _ in range(how.runs)]
     machine.stop()
-    units = {"fill": "ops/s", "restart": "s", "restart: cold": "s"}
-    return {"%s %s" % (name, format(count, ",")): (unit, [[runs[row] for runs in side] for side in zip(*turns)])
-            for row, (name, unit) in enumerate(units.items())}
+    return {"fill %s" % format(count, ","): ("ops/s", list(zip(*turns)))}
 
 
 def echo_limit(_, how):
@@ -132,7 +121,7 @@ def grown(machine, how, size, measure, settings=None):
 def grow_znodes(machine, how):
     def measure(ensemble, count):
         report = servers.zkload(ensemble, "--fill", count, *MANY)
-        return {"grow-znodes: create": ("s", run_of(report, "seconds")), "grow-znodes: restart": ("s", restart(ensemble, last_path(count)))}
+        return {"grow-znodes: create": ("s", run_of(report, "seconds"))}
     return grown(machine, how, 10_000_000, measure)
 
 

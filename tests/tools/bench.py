@@ -11,6 +11,7 @@ PROGRAMS = sys.argv.pop()
 sys.path.insert(0, str(harness.SOURCE / "tests/bench"))
 
 import chart  # noqa: E402
+import recovery  # noqa: E402
 import tables  # noqa: E402
 import turns  # noqa: E402
 import workloads  # noqa: E402
@@ -158,6 +159,21 @@ class Workloads(unittest.TestCase):
         self.assertRegex(done.stdout, r"\npulsar-mixed .*\d")
 
 
+class Recovery(unittest.TestCase):
+    def test_a_row_keeps_the_cells_of_the_other_server(self):
+        title = recovery.TREES["1m"].title
+        text = recovery.written(tables.PAGE.read_text(), title, "join", "Troupe", list("12345"), "A")
+        text = recovery.written(text, title, "join", "ZooKeeper", ["6", "7", "8", "", ""], "A")
+        self.assertIn(tables.line([title, "join", *"12345678"]), text)
+
+    def test_a_failed_operation_does_not_lose_the_others(self):
+        done = subprocess.run(
+            [sys.executable, "-B", harness.SOURCE / "tests/bench/bench.py", "recovery", "1m", "--only=troupe", "--scale=0.001", "--seconds=0.1"],
+            env=dict(os.environ, BENCH_PROGRAMS=PROGRAMS), capture_output=True, text=True, timeout=120)
+        self.assertIn("Not measured: 1m worst on Troupe, 1m rewrite on Troupe\n", done.stderr)  # The tree is too small for them.
+        self.assertEqual(len(re.findall(r"(?m)^1m +\w+ +Troupe +\d", done.stdout)), len(recovery.OPERATIONS) - 2)
+
+
 class SmallestForm(unittest.TestCase):
     def bench(self, *arguments):
         done = subprocess.run(
@@ -181,7 +197,7 @@ class SmallestForm(unittest.TestCase):
     def test_one_node_without_zookeeper(self):
         printed = self.bench("--nodes=1", "--without-zookeeper", "get-32x1", "fill", "churn", "watches", "grow-directory",
                              "grow-ephemerals", "grow-sessions")
-        for name in ("get-32x1 ", "fill 500 ", "restart 500 ", "restart: cold 500 ", "churn ", "watches 5 ",
+        for name in ("get-32x1 ", "fill 500 ", "churn ", "watches 5 ",
                      "grow-directory: list 500 ", "grow-directory: take 500 ", "grow-ephemerals: close 500 ", "grow-sessions 50 "):
             self.assertIn("\n" + name, printed)
 
