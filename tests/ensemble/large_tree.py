@@ -2,12 +2,14 @@
 Run as: large_tree.py FAULT_SHIM"""
 
 import itertools
+import mmap
 import os
 import re
 import struct
 import subprocess
 import sys
 import unittest
+import zlib
 
 import harness
 import raw_client as raw
@@ -146,6 +148,17 @@ class LargeTree(unittest.TestCase):
     def test_a_node_that_is_35_percent_full_and_so_has_the_longest_log(self):
         self.start(0.35, 400)
         self.assertGreater(self.check_memory(), 400, "the checkpoint did not wait for a long log")
+
+    def test_a_process_that_has_mapped_the_checkpoint_keeps_it_across_a_rewrite(self):
+        self.start(0.1, 400)
+        with open(self.nodes.data(VOTER) / "troupe/state/data.mdb", "rb") as file:
+            with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as mapped:
+                checksum = zlib.crc32(mapped)
+                self.write_until_a_checkpoint_syncs(self.update, sync_ms=0)
+                self.take_checkpoint()
+                status = os.fstat(file.fileno())
+                self.assertEqual((status.st_nlink, status.st_size), (0, len(mapped)))
+                self.assertEqual(zlib.crc32(mapped), checksum)
 
     def test_a_long_checkpoint_shows_its_progress_until_its_disk_hangs(self):
         def shows(name):
