@@ -485,11 +485,13 @@ void commit_actor::checkpoint_if_due() {
   const bool has_room = collects && has_disk_room && tree_bytes / 12 <= part_bytes / 5;
   if (!checkpoints_.begins(db.delta_size(), tree_bytes, has_room ? part_bytes / 4 * 3 : 0)) return;
   if (checkpoint_parts_.has_begun()) spool_if_outrun();
+  // Copies take twice their size while they become rows. A tree of more than half of the memory may not leave room for that.
+  const auto copy_bytes = tree_bytes / 4 > part_bytes ? part_bytes / 2 : part_bytes;
   std::optional<tree::state_changes> changes;
   if (spool_)
     changes = spool_->fill(db);
   else if (collects || collector_.has_begun())
-    changes = collector_.collect(db, part_bytes);
+    changes = collector_.collect(db, copy_bytes);
   else
     changes = db.take_changes(part_bytes, settings_.checkpoints.page_bytes);
   if (!changes) {
