@@ -257,7 +257,16 @@ void way_back_check::run() {
 }
 
 void way_back_check::stay_with_troupe() {
-  if (!run_command(&way_back_check::cancel, false) || !wait_until_healthy() || !write(nodes_.leads_within_ms()))
+  const auto before = nodes_.watch().last_committed();
+  bool is_cancelled = run_command(&way_back_check::cancel, false);
+  let_status_settle();
+  if (!wait_until_healthy()) return;
+  // The order of a killed command may still have been in flight. No cancel can end a hold that begins after it.
+  if (const auto held = nodes_.at(nodes_.leader()).processor->hold(); is_cancelled && held && held->began > before) {
+    world_.count("way back: a hold began after the cancel");
+    is_cancelled = run_command(&way_back_check::cancel, false);
+  }
+  if (!is_cancelled || !wait_until_healthy() || !write(nodes_.leads_within_ms()))
     return world_.breach("converges", "no write succeeds after a cancel");
   std::string why;
   if (!wait_for([&] { return nodes_.without_sessions(&why); }, nodes_.converges_within_ms()))
