@@ -367,7 +367,9 @@ node_config ensemble::config_of(node_id id) const {
   c.auto_bootstrap = file.auto_bootstrap;
   c.members_from_file = file.members_from_file;
   // Only the wait before a bootstrap depends on it here. Without an operator no file is stale, and the seed is short.
-  c.link_timeout_ms = o.operate ? o.link_timeout_ms : 0;
+  // The spares after an online recovery need the wait too, because they may be all the voters in their files.
+  const bool gets_spares = o.scenario.last == ending::lost_quorum && current_ != 0;
+  c.link_timeout_ms = o.operate != 0 || gets_spares ? o.link_timeout_ms : 0;
   c.tick_ms = o.tick_ms, c.ping_interval_ms = o.ping_interval_ms;
   c.min_session_timeout_ms = o.min_session_timeout_ms, c.max_session_timeout_ms = o.max_session_timeout_ms;
   c.sync_timeout_ms = o.sync_timeout_ms, c.init_timeout_ms = o.init_timeout_ms;
