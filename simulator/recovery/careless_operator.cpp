@@ -112,7 +112,11 @@ void careless_operator::run_command(node_id self, bool is_stranger) {
     command.reaches = [this, self](node_id id) { return (id == victim_) == (self == victim_); };
   }
   const auto lineage = nodes_.lineage();
-  while (!command.advance()) let_time_pass(10);
+  while (!command.advance()) {
+    let_time_pass(10);
+    // A node that an earlier command has paused may rejoin its quorum meanwhile.
+    runs_at_member_ = runs_at_member_ || (!is_stranger && nodes_.lineage() == lineage && serves(self));
+  }
   nodes_.is_replacing = false;
   if (nodes_.lineage() != lineage && !command.error().empty())
     world_.breach("intact_inputs_suffice", std::string(chosen.first) + " stops halfway: " + command.error());
