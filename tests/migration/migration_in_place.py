@@ -97,6 +97,7 @@ class InPlace(RunbookCase):
             first, = set(pool.map(self.export, machines.nodes))
         machines.wait_for_metric(1, "migration_hold", equal=1)
         machines.stop(3)
+        self.assertIn("several nodes seem", self.back(1, "--cancel", f"--server={machines.host(1)},{machines.host(1)}", code=2))
         self.assertIn("may have replaced a node", self.back(1, "--cancel", code=2))
         self.back(1, "--cancel", "--assume-stopped=" + machines.host(3))
         self.assertEqual(machines.zookeeper_files(1), old_files)

@@ -16,6 +16,10 @@ constexpr auto hold_may_remain =
     "Writes may still be held. Run `troupe migrate back` again to go on, or with --cancel. Without a quorum, stop the "
     "nodes and use `troupe export`.";
 
+/// A member without a client address is taken to have the same client port as this node.
+constexpr auto ports_may_differ =
+    "If the nodes have different client ports, name all nodes in --server, this one first.";
+
 /// The node may lag, and then knows neither the hold nor its end.
 void require_same_hold(const commit::way_back_answer& now, const tree::hold& held) {
   if (now.zxid >= held.began && (!now.hold || now.hold->began != held.began))
@@ -74,7 +78,7 @@ void require_no_later_writes(const export_site& site, const commit::way_back_ans
   throw refused("ZooKeeper has logged transactions in " + site.name() + " that the nodes lack (from " +
                 to_hex(site.newest_log()) + "; the nodes are at " + to_hex(now.zxid) +
                 "). If it has served the export, stay with ZooKeeper, and stop all nodes. To discard those "
-                "transactions instead, move the version-2 folders away on every machine");
+                "transactions instead, move all files out of the version-2 folders on every machine");
 }
 
 bool withdraw_outdated(export_site& site, const commit::way_back_answer& now) {
@@ -141,7 +145,8 @@ void way_back::require_in_place_support() {
     try {
       if (find_successor(address).empty()) require_in_place_release(env_.ask_node(address, {}), address);
     } catch (const unreachable& e) {
-      options_.report(std::string("A node does not answer (") + e.what() + "). Its machine needs the export too.");
+      options_.report(std::string("A node does not answer (") + e.what() + "). Its machine needs the export too. " +
+                      ports_may_differ);
     }
   }
 }
@@ -276,16 +281,19 @@ bool way_back::answers_as_node(const std::string& address, std::string& problem)
 void way_back::require_all_nodes() {
   std::string problems;
   std::string missing;
-  for (const auto& address : env_.node_addresses()) {
+  const auto addresses = env_.node_addresses();
+  for (const auto& address : addresses) {
+    if (std::ranges::count(addresses, address) > 1)
+      throw refused("cannot cancel, because several nodes seem to have the address " + address + ". " +
+                    ports_may_differ);
     if (const auto successor = find_successor(address); !successor.empty())
       throw refused("it is too late to cancel: " + successor + ". Replace the remaining nodes too");
     if (!is_assumed_stopped(address) && !answers_as_node(address, problems)) append_item(missing, ",", address);
   }
   if (missing.empty()) return;
   throw refused("cannot cancel, because ZooKeeper may have replaced a node" + problems +
-                ". Stop ZooKeeper there, and start the node. If that machine is down and will not start ZooKeeper, add "
-                "--assume-stopped=" +
-                missing);
+                ". Stop ZooKeeper there, and start the node. " + ports_may_differ +
+                " If that machine is down and will not start ZooKeeper, add --assume-stopped=" + missing);
 }
 
 void way_back::check_cancel(const tree::hold& held) {
