@@ -537,11 +537,11 @@ class Chart(UnderWrites):
 
     def return_to_bitnami(self, size, restarted):
         """The container of the pod `restarted` dies between the export and the rollback."""
-        export, *rollback = self.manual("Return to Bitnami's chart", REVISION=1).block("sh").splitlines()
+        dry_run, export, *rollback = self.manual("Return to Bitnami's chart", REVISION=1).block("sh").splitlines()
         service = ClusterIp(self.kubelet, "zk-zookeeper")
         self.addCleanup(service.close)
         with kept_locks(self, service.host):
-            printed = self.api.shell(export.removesuffix("&&"))
+            printed = self.api.shell(dry_run + export.removesuffix("&&"))
             self.assertIn("kubectl delete statefulset", printed)
             self.assertNotRegex(printed, "rsync|systemctl")
             pod = self.kubelet.pods[restarted]
@@ -591,7 +591,7 @@ class Chart(UnderWrites):
         self.wait_for_log("zk-zookeeper-0", "set takeOver=true")
 
         self.kubelet.unschedulable.add("zk-zookeeper-0")
-        self.api.shell(self.manual("Return to Bitnami's chart", REVISION=1).block("sh").split("\n", 1)[1])  # without an export
+        self.api.shell(self.manual("Return to Bitnami's chart", REVISION=1).block("sh").split("\n", 2)[2])  # without an export
         restored = self.api.call("GET", "statefulsets/zk-zookeeper", group="apis/apps/v1")["spec"]["selector"]["matchLabels"]
         self.assertEqual(self.api.call("GET", "services/zk-zookeeper")["spec"]["selector"], restored)
 

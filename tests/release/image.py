@@ -166,6 +166,7 @@ class Image(unittest.TestCase):
         manual = runbook.Runbook("install.md", "Return to ZooKeeper's image", None, {"/data": data_dir, "super:PASSWORD": zoo_servers.SUPERUSER})
         command = re.search("troupe migrate back [^|]*", manual.block("sh"))[0].split()
         with kept_locks(self, zookeeper.connect):
+            run(*containers[-1][0], *command, "--dry-run")
             for inside, _ in containers:
                 self.assertNotRegex(run(*inside, *command), "rsync|systemctl")
             self.assertEqual({file.exists() for file in old_logs}, {False})
