@@ -49,8 +49,9 @@ zxid_t last_zookeeper_write(const node_config& config, epoch_t imported_epoch) {
       "ZooKeeper has run since " + config.data_dir.string() + " got its data: its files have advanced from " +
       to_hex(known) + " to " + to_hex(written) +
       ", so this node would serve an outdated tree. To use ZooKeeper's data, move " + config.data_dir.string() +
-      " away on every node, and import again. To keep Troupe's data instead, move " + joined(folders, " and ") +
-      " away");
+      " away on every node, and import again, with this server's present files among the copies. To keep Troupe's data "
+      "instead, move " +
+      joined(folders, " and ") + " away");
 }
 
 }  // namespace

@@ -228,7 +228,9 @@ std::vector<std::string> way_back::read_pages(const tree::hold& held) {
       throw refused("another run of `troupe migrate back` has taken over the hold: go on with that one");
     if (now.page.empty() || now.zxid < held.began) {
       pages.clear();
-      restarts.because("the node has lost its place in the export, or sends it to another run", hold_may_remain);
+      restarts.because(
+          "the node has lost its place in the export, or sends it to another run; run one command at a time",
+          hold_may_remain);
       continue;
     }
     pages.push_back(std::move(now.page));

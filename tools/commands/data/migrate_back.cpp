@@ -62,6 +62,9 @@ void cancel_way_back(migration::way_back& steps, commit::way_back_answer now, co
   } else {
     std::cout << "The ensemble has no hold.\n";
   }
+  if (!site && (!held || held->is_in_place()))
+    std::cout
+        << "No export was found on this machine. If it has one, give the same `zookeeper-dirs` as for the export.\n";
   if (site && !o.is_dry_run && migration::withdraw_outdated(*site, now))
     std::cout << "The outdated export is removed from " << site->name() << ", which is as it was before.\n";
 }
@@ -85,11 +88,34 @@ void check_export_site(local_export_site& site, const commit::way_back_answer& n
   site.folders().check();
   migration::require_no_later_writes(site, now);
   const auto mark = site.mark();
-  if (!mark || !now.hold || mark->hold != now.hold->began) site.require_stopped();
+  if (!mark || !now.hold || mark->hold != now.hold->began)
+    site.require_stopped();
+  else if (site.newest_log() != 0)
+    throw usage_error(
+        "an earlier run has left ZooKeeper's old transaction log beside the export: move the log files out of " +
+        (o.zookeeper_dirs.back() / "version-2").string());
   if (!mark && site.newest_log() == 0 && zookeeper::holds_zookeeper(site.folders().data_dir()))
     complain("no transaction log was found for " + site.name() +
              ". If ZooKeeper has a dataLogDir that `zookeeper-dirs` lacks, move its version-2 away");
   if (!o.is_dry_run) site.folders().lock();
+}
+
+/// If ZooKeeper has replaced the nodes' quorum, this machine's export shows whether it serves old data.
+commit::way_back_answer survey_nodes(migration::way_back_environment& env, migration::way_back& steps,
+                                     const way_back_options& o) try {
+  return steps.survey();
+} catch (const migration::refused&) {
+  const auto mark = o.zookeeper_dirs.empty() ? std::nullopt : zookeeper::read_export_mark(o.zookeeper_dirs.front());
+  if (!mark) throw;
+  for (const auto& address : env.node_addresses()) {
+    const auto server = env.ask_successor(address);
+    if (server.mode.empty() || server.is_troupe || server.zxid >= mark->zxid) continue;
+    throw usage_error("ZooKeeper serves old data at " + address + ": its zxid " + to_hex(server.zxid) +
+                      " is below the export " + to_hex(mark->zxid) +
+                      ". Stop its servers at once, move all files out of their version-2 folders, start the nodes, and "
+                      "run this command on every machine");
+  }
+  throw;
 }
 
 /// Returns nothing if the command has no more to do.
@@ -175,7 +201,7 @@ void migrate_back(migration::way_back_environment& env, way_back_options o) try 
   migration::system_timer clock;
   const migration::cut_over_options options{clock, std::chrono::seconds(o.timeout_s), false, print_step};
   migration::way_back steps(env, options, persistence::system_medium().fresh_id(), o.stopped);
-  const auto now = steps.survey();
+  const auto now = survey_nodes(env, steps, o);
   if (o.cancels) return cancel_way_back(steps, now, o);
   if (now.hold && now.hold->has_returned) return print_step(has_returned_text);
   if (o.is_in_place || steps.names_the_nodes(o.servers)) o.servers = tree::servers_in_place;

@@ -250,7 +250,11 @@ int return_to_zookeeper(const migrate_options& o) {
     const auto config = config_of(node);
     const auto names_directories = [](const std::string& setting) { return setting.starts_with("zookeeper-dirs="); };
     options.zookeeper_dirs = config.zookeeper_dirs;
-    options.are_dirs_of_zoo_cfg = !node.zoo_cfg.empty() && std::ranges::none_of(node.settings, names_directories);
+    // --print-config carries the directories of a zoo.cfg into a node.conf.
+    const bool is_converted =
+        !config.zookeeper_dirs.empty() && config.data_dir == config.zookeeper_dirs.front() / "troupe";
+    options.are_dirs_of_zoo_cfg =
+        (!node.zoo_cfg.empty() || is_converted) && std::ranges::none_of(node.settings, names_directories);
     options.max_request_bytes = config.max_request_bytes;
   }
   options.lists_nodes = !o.nodes.servers.empty();

@@ -65,7 +65,8 @@ void print_in_place_plan(const commit::way_back_answer& now, const way_back_opti
          "does.\n"
       << "Prepare this first, because writes wait from step 1 to step 4:\n"
       << "  - ZooKeeper must be ready to start, because clients give up after a session timeout without a server.\n"
-      << "  - Its configuration must list the same voters as the nodes have now.\n";
+      << "  - Its configuration must list the same voters as the nodes have now.\n"
+      << "  - For znodes with a TTL it needs extendedTypesEnabled=true, or it deletes them.\n";
   print_size_warning(o);
 }
 
