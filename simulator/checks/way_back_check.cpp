@@ -61,7 +61,7 @@ void way_back_check::machine::place(const zookeeper::export_mark& mark, const st
 std::vector<std::string> way_back_check::node_addresses() const {
   std::vector<std::string> addresses;
   for (const auto& member : nodes_.membership().members) addresses.push_back(std::to_string(member.id));
-  std::ranges::rotate(addresses, std::ranges::find(addresses, std::to_string(here_)));
+  std::rotate(addresses.begin(), std::ranges::find(addresses, std::to_string(here_)), addresses.end());
   return addresses;
 }
 
@@ -296,7 +296,7 @@ void way_back_check::replace_node(node_id id) {
 
 bool way_back_check::replace_nodes() {
   auto left = running_members();
-  std::ranges::rotate(left, std::ranges::find(left, nodes_.any_node(chance_)));
+  std::rotate(left.begin(), std::ranges::find(left, nodes_.any_node(chance_)), left.end());
   // The command never runs on this machine, which keeps ZooKeeper's old data or the export of a cancelled hold.
   const auto candidate = left[chance_() % left.size()];
   const node_id forgotten = others_are_quorum(candidate) && !chance_.one_in(3) ? candidate : node_id{0};
