@@ -17,6 +17,7 @@ import subprocess
 import sys
 import threading
 import time
+import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "rig"), *(str(HERE.parent / folder) for folder in ("support", "migration", "ensemble"))]
@@ -28,7 +29,7 @@ import results  # noqa: E402
 import sabotage  # noqa: E402
 import servers  # noqa: E402
 import suites  # noqa: E402
-from application import DEADLINE_S, Application, Failure  # noqa: E402
+from application import DEADLINE_S, Application  # noqa: E402
 from results import CONTROL, FAILED, MIGRATION, SESSION_LOST, SURVIVED, TROUPE, Attempt, Run  # noqa: E402
 from sessions import Sessions  # noqa: E402
 from work import Work  # noqa: E402
@@ -101,7 +102,8 @@ def run_scenario(application: Application, name: str, server: str, options: argp
                     cpu_s, memory_mib = application.servers.usage()
                     attempt.figures.update({"longest pause": f"{max(attempt.pauses_s.values()):.1f} s", "work": len(work.acknowledged),
                                             "CPU s": f"{cpu_s:.1f}", "MiB": memory_mib})
-        except (Failure, AssertionError, OSError, subprocess.SubprocessError) as error:
+        except Exception as error:  # The outcomes of the earlier events must be kept, whatever has failed.
+            (logs / "rig.log").write_text(traceback.format_exc())
             report(event, FAILED, str(error)[-500:] or repr(error))
     return attempt
 

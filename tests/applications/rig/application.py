@@ -11,6 +11,9 @@ import subprocess
 import tempfile
 import threading
 import urllib.request
+from http.client import HTTPException
+
+from kazoo.exceptions import NoNodeError
 
 import harness
 from servers import ephemeral_owners
@@ -43,7 +46,7 @@ def wait_for(attempt, what, deadline_s=DEADLINE_S):
     def succeeds():
         try:
             return attempt()
-        except (AssertionError, OSError) as error:
+        except (AssertionError, OSError, HTTPException, NoNodeError) as error:
             errors[0] = error
             return None
 

@@ -28,7 +28,7 @@ class Scenario(kafka.Scenario):
             cluster = json.loads(client.get("/kafka/cluster/id")[0])["id"]
             controller = {"process.roles": "controller", "node.id": 9, "listeners": "CONTROLLER://127.0.0.1:9099"}
             file = self.configure("controller", {**controller, **MIGRATING})
-            self.run("format", self.java("kafka.tools.StorageTool", "format", "--cluster-id", cluster, "--config", file))
+            self.run("format", self.java("kafka.tools.StorageTool", "format", "--cluster-id=" + cluster, "--config", file))
             self.start_kafka("controller", file)
             self.roll_brokers({**MIGRATING, "inter.broker.protocol.version": "3.9"})
             self.wait_for(lambda: json.loads(client.get("/kafka/migration")[0])["kraft_metadata_offset"] > 0, "KRaft has the metadata")
