@@ -128,7 +128,8 @@ def sources(kind: type) -> list[pathlib.Path]:
     for program in packages.SOURCES.iterdir():
         if f'"{program.name}' in text:
             files.update(filter(pathlib.Path.is_file, [program, *program.rglob("*")]))
-    files.update(HERE.glob("rig/*.py"), HERE.parent.glob("support/*.py"), [HERE / "run.py", HERE.parent / "migration/mirror_nodes.py"])
+    rig = (file for file in HERE.glob("rig/*.py") if file.stem not in ("suites", "client_library"))  # These two count only as bases.
+    files.update(rig, HERE.parent.glob("support/*.py"), [HERE / "run.py", HERE.parent / "migration/mirror_nodes.py"])
     return sorted(files)
 
 

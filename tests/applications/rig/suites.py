@@ -2,10 +2,12 @@
 
 Every test runs on Troupe. One that fails runs on ZooKeeper through the same shim, and if it passes there, twice more on Troupe, as
 Curator's own build repeats its tests. A test that still fails is a difference, and must be listed in differences.txt.
+A listed test is not repeated. A later attempt of the suite runs only the classes that have not passed.
 """
 
 import collections
 import concurrent.futures
+import json
 import os
 import pathlib
 import re
@@ -70,6 +72,14 @@ def _failures(results):
     return {test: message for test, (status, message) in results.items() if status == "FAILED"}
 
 
+def _is_listed(test: str) -> bool:
+    return _short_name(test) in re.findall(r"(?m)^[\w.]+", (packages.SOURCES.parent / "differences.txt").read_text())
+
+
+def _unlisted_differences(verdicts: dict[str, str]) -> list[str]:
+    return sorted({_short_name(test) for test, verdict in verdicts.items() if verdict == DIFFERS and not _is_listed(test)})
+
+
 class Suite:
     def __init__(self, name, logs):
         self.name = name
@@ -98,9 +108,10 @@ class Suite:
             results = self.run_tests("troupe", [whole])
             failed = _failures(results)
             on_both = _failures(self.run_tests("zookeeper", list(failed))) if failed else {}
-            different = {test: message for test, message in failed.items() if test not in on_both}
+            different = failed.keys() - on_both.keys()
             for _ in range(2):
-                different = different and _failures(self.run_tests("troupe", list(different)))
+                if unlisted := {test for test in different if not _is_listed(test)}:
+                    different = (different - unlisted) | _failures(self.run_tests("troupe", sorted(unlisted))).keys()
         except subprocess.CalledProcessError as error:
             results = different = failed = {whole: f"the JVM has ended with code {error.returncode}"}
             on_both = {}
@@ -110,14 +121,21 @@ class Suite:
         print("\n".join([f"{name}: {dict(collections.Counter(verdicts.values()))}", *lines]), flush=True)
         return verdicts
 
+    def complete_class(self, name: str) -> dict[str, str]:
+        kept = self.logs.with_name(name + ".json")
+        if kept.exists():
+            return json.loads(kept.read_text())
+        verdicts = self.run_class(name)
+        if PASSED in verdicts.values() and not _unlisted_differences(verdicts):
+            kept.write_text(json.dumps(verdicts))
+        return verdicts
+
     def run(self, pattern):
         with concurrent.futures.ThreadPoolExecutor(CLASSES_AT_ONCE) as pool:
-            classes = pool.map(self.run_class, filter(re.compile(pattern).search, self.classes))
+            classes = pool.map(self.complete_class, filter(re.compile(pattern).search, self.classes))
             verdicts = {test: verdict for one in classes for test, verdict in one.items()}
-        listed = re.findall(r"(?m)^[\w.]+", (packages.SOURCES.parent / "differences.txt").read_text())
-        unlisted = sorted({_short_name(test) for test, verdict in verdicts.items() if verdict == DIFFERS} - set(listed))
         counts = collections.Counter(verdicts.values())
-        reasons = [f"{test} fails only on Troupe, and differences.txt does not list it" for test in unlisted]
+        reasons = [f"{test} fails only on Troupe, and differences.txt does not list it" for test in _unlisted_differences(verdicts)]
         if not counts[PASSED]:
             reasons.append("no test has passed")
         return Attempt({"as listed": FAILED if reasons else SURVIVED}, reasons=reasons,
