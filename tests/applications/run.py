@@ -160,7 +160,7 @@ def main():
     parser.add_argument("--server", choices=SERVERS, help="only the runs on this server, or only the migrations")
     parser.add_argument("--events", type=lambda text: text.split(","), help="only these events, separated by commas")
     parser.add_argument("--sabotage", choices=sabotage.KINDS, help="a fault in the first event on Troupe, to see that a scenario can fail")
-    parser.add_argument("--jobs", type=int, default=1, help="runs at the same time (1)")
+    parser.add_argument("--jobs", type=int, default=3, help="runs at the same time (3); each needs up to 2 GiB")
     parser.add_argument("--classes", default="", metavar="REGEX", help="only these classes of the test suites")
     options = parser.parse_args()
     if unknown := set(options.names) - set(NAMES):

@@ -23,8 +23,11 @@ GROUP = 4242
 SESSION_TIMEOUT_MS = 20_000
 # For one step of an application, on a machine that is busy with other things.
 DEADLINE_S = int(os.environ.get("APPS_DEADLINE_S", 240))
+# Servers usually have their own machines, so an application that starts must not take the CPU from them.
+NICE = ["nice", "-n", "5"]
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true",
         "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dlog4j2.level=INFO",
+        "-XX:MetaspaceSize=256m", "-XX:+UseTransparentHugePages",
         *(f"--add-opens=java.base/{package}=ALL-UNNAMED"
           for package in ("java.lang", "java.lang.reflect", "java.io", "java.net", "java.nio", "java.util", "sun.nio.ch", "sun.net"))]
 LOG4J = """log4j.rootLogger=INFO,out
@@ -180,7 +183,7 @@ class Application:
         self._commands[name] = (command, environment, options)
         with open(self.logs / f"{name}.log", "ab") as log:
             self._processes[name] = subprocess.Popen(
-                list(map(str, command)), cwd=self.directory, group=GROUP, process_group=0, stderr=log,
+                [*NICE, *map(str, command)], cwd=self.directory, group=GROUP, process_group=0, stderr=log,
                 env={**os.environ, "CLASSPATH": f"{self.directory}:{self.classpath}", **(environment or {})},
                 **{"stdin": subprocess.DEVNULL, "stdout": log, **options})
         return self._processes[name]

@@ -7,6 +7,8 @@ import pathlib
 import re
 import shutil
 import subprocess
+from collections.abc import Callable
+from typing import Any
 
 from kazoo.client import KazooClient
 
@@ -61,6 +63,10 @@ class Measured(zoo_servers.ZooServers):
         for node in self.nodes:
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "tmpfs", self.data(node)], check=True)
         self.reset_configuration()
+
+    def wait_for(self, condition: Callable[[], Any], what: str) -> Any:
+        """Polls seldom, because the four-letter words add to the measured CPU time."""
+        return harness.wait_until(condition, f"{type(self).__name__}: {what}", 3 * harness.PATIENCE_S, pause_s=0.7)
 
     def leave_free(self, free_bytes):
         for node in self.nodes:
