@@ -60,6 +60,7 @@ def frozen_leader(application, work):
     try:
         servers.wait_for_leader()
         work.check()
+        application.sessions.update(frozen_node=leader)  # The work does not need the session of a standby.
     finally:
         servers.signal(signal.SIGCONT, leader)
     servers.up()

@@ -14,23 +14,24 @@ class Sessions:
         self.followed: dict[int, int] = {}  # the process id by session
         self.lost: list[str] = []
 
-    def _connected(self) -> dict[int, int]:
+    def _connected(self, nodes: list[int]) -> dict[int, int]:
         """The process id by session. The servers know each session's client port, and the kernel knows that port's process."""
         sessions = {}
-        for address in self._application.servers.addresses:
+        for address in map(self._application.servers.address, nodes):
             connections = harness.four_letter_word(address, "cons", harness.PATIENCE_S)
             sessions.update(re.findall(r":(\d+)\[.*\bsid=(0x[0-9a-f]+)", connections))
         sockets = subprocess.run(["ss", "-Htnp", "state", "established"], capture_output=True, text=True, check=True).stdout
         return {int(sessions[port], 16): int(pid) for port, pid in re.findall(r":(\d+) .*?pid=(\d+)", sockets) if port in sessions}
 
-    def update(self) -> None:
+    def update(self, frozen_node: int | None = None) -> None:
         """Waits until each session has either reconnected or ended, and adds those that have ended to `lost`."""
-        self._application.wait_for(self._try_update, "each session has reconnected or ended")
+        nodes = [node for node in self._application.servers.nodes if node != frozen_node]
+        self._application.wait_for(lambda: self._try_update(nodes), "each session has reconnected or ended")
 
-    def _try_update(self) -> bool:
+    def _try_update(self, nodes: list[int]) -> bool:
         names = self._application.names_by_pid()
-        connected = self._connected()
-        owners = ephemeral_owners(self._application.servers.connect)
+        connected = self._connected(nodes)
+        owners = ephemeral_owners(",".join(map(self._application.servers.host, nodes)))
         absent = {session for session, pid in self.followed.items() if pid in names and session not in connected}
         if absent & owners:
             return False
