@@ -50,11 +50,18 @@ std::optional<zxid_t> choose_moment(const log_records& history, const backup::re
   return chosen.zxid;
 }
 
+/// Only a name that is in use again tests --overwrite, and few deleted names are.
+void prefer_reused_names(std::map<std::string, zxid_t>& deletions, const tree::database& now) {
+  const auto is_free = [&](const auto& deletion) { return now.find(deletion.first) == nullptr; };
+  if (!std::ranges::all_of(deletions, is_free)) std::erase_if(deletions, is_free);
+}
+
 }  // namespace
 
 void recovery_operator::undelete() {
-  const auto deletions = last_deletions(nodes_.watch().committed());
+  auto deletions = last_deletions(nodes_.watch().committed());
   if (deletions.empty() || nodes_.leader() == 0 || !owns_repository()) return;
+  if (chance_.one_in(2)) prefer_reused_names(deletions, *oracle_.tree_at(nodes_.watch().last_committed()));
   const auto deleted = *std::next(deletions.begin(), static_cast<std::ptrdiff_t>(chance_.draw(deletions.size())));
   command_machine machine(world_, chance_());
   machine.store = repository_.inspect();
@@ -105,6 +112,7 @@ void recovery_operator::write_back(const tree::database& earlier, const backup::
     subtrees::execute(plan, session);
     oracle_.require_undeleted({earlier, top, choices, plan, begun_at, session.written()});
     if (!session.written().empty()) world_.count("undelete writes");
+    if (!plan.name_conflicts(earlier.zxid()).empty()) world_.count("undelete overwrites newer znodes");
   } catch (const subtrees::refusal& refused) {
     judge.on_refusal(refused, earlier, choices, begun_at, session);
     throw;
