@@ -12,8 +12,12 @@ namespace {
 
 /// A control run shows which bugs a seed cannot find. That pays off if so many bugs would run the seed.
 constexpr int bugs_worth_a_control = 3;
+
 /// A rare bug needs certain options. A change of the product gives the recorded seed other events, but keeps those options.
-constexpr std::uint64_t most_variants = 100;
+std::uint64_t variant_of(std::uint64_t seed, std::uint64_t number) {
+  constexpr std::uint64_t variants = 1'000'000;  // A seed has at most 18 digits.
+  return seed % sim::variant_step + number % variants * sim::variant_step;
+}
 
 sim::report run_with(planted_bug bug, sim::stage& stage, const sim::options& options) {
   active_planted_bug = bug;
@@ -44,9 +48,9 @@ void bank::add_attempts(search& one, std::vector<attempt>& round) const {
   // Most bugs need few seeds, so the rounds begin short.
   const auto length = settings_.jobs * std::min<std::uint64_t>(1 + one.tried / 20, 10);
   for (const auto end = std::min(one.limit, one.tried + length); one.tried < end; ++one.tried) {
-    if (one.recorded_seed != 0 && one.tried < most_variants)
-      round.push_back({{one.scenario, one.recorded_seed + (one.tried + 1) * sim::variant_step}, &one});
-    round.push_back({{one.scenario, settings_.from + one.tried}, &one});
+    const auto number = settings_.from + one.tried;
+    if (one.recorded_seed != 0) round.push_back({{one.scenario, variant_of(one.recorded_seed, number)}, &one});
+    round.push_back({{one.scenario, number}, &one});
   }
 }
 
