@@ -141,8 +141,7 @@ class Templates(harness.CommandTest):
 
     def test_a_single_node_is_marked_as_new_only_if_it_may_bootstrap(self):
         for values, marked in (({"config": None}, True), ({"config": {"auto-bootstrap": True}}, True), ({"config": {"auto-bootstrap": False}}, False),
-                               ({"takeOver": True, "bitnamiLabels": True}, False), ({"restore": {"from": "/a"}}, False),
-                               ({"mirror": {"servers": ["a:1"]}}, False)):
+                               ({"takeOver": True}, False), ({"restore": {"from": "/a"}}, False), ({"mirror": {"servers": ["a:1"]}}, False)):
             with self.subTest(values):
                 self.assertEqual("single-node" in render({"replicaCount": 1, **values})["ConfigMap", "zk-troupe-members"]["data"], marked)
 
@@ -187,12 +186,12 @@ class Templates(harness.CommandTest):
         return api, check
 
     def test_bitnamis_labels_are_demanded_even_if_its_statefulset_is_gone(self):
-        self.assertRaisesRegex(AssertionError, "bitnamiLabels: true", render, {"takeOver": True})
+        render({"takeOver": True})  # Argo CD sees no cluster, and its values may be those of a finished take-over.
         api, check = self.start_api()
         api.claims = ["data-zk-troupe-0"]
         api.objects = {"/api/v1/namespaces/default/services/zk-troupe-headless": {
             "apiVersion": "v1", "kind": "Service", "metadata": {"labels": {"app.kubernetes.io/component": "zookeeper"}}}}
-        self.assertRaisesRegex(AssertionError, "bitnamiLabels: true", check, "takeOver=false")
+        self.assertRaisesRegex(AssertionError, "bitnamiLabels: true", check, "takeOver=true")
         check("takeOver=true,bitnamiLabels=true")
         # The chart of 0.5.0 took over without that value.
         api.objects = {"/apis/apps/v1/namespaces/default/statefulsets/zk-troupe": render({})["StatefulSet", "zk-troupe"]}

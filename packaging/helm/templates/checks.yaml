@@ -131,8 +131,8 @@
 {{- /* ZooKeeper's StatefulSet may have been deleted before any check has run. Its Services then remain. */}}
 {{- if and (not .Values.bitnamiLabels) (or $isZooKeeper (not $present)) }}
 {{- $service := lookup "v1" "Service" $namespace (print $name "-headless") }}
-{{- if or .Values.takeOver (eq (dig "metadata" "labels" "app.kubernetes.io/component" "" $service) "zookeeper") }}
-{{- fail "a rollback would leave the Services without pods: add `bitnamiLabels: true` to your values, and keep it there. If Troupe's pods already run without that value, set takeOver=false instead" }}
+{{- if or $isZooKeeper (eq (dig "metadata" "labels" "app.kubernetes.io/component" "" $service) "zookeeper") }}
+{{- fail "a rollback would leave the Services without pods: add `bitnamiLabels: true` to your values, and keep it there" }}
 {{- end }}
 {{- end }}
 
