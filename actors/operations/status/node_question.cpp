@@ -34,7 +34,8 @@ void add_summary(node_access& access, const named_node& node, status::node_repor
   if (!node.pid && identity->id != 0) to.id = identity->id;
   const auto probed =
       node.pid && node.deployed ? probe(access, node.port, node.deployed->data_dir) : probe(access, node.port);
-  if (!probed) report = {.known_level = 0};
+  // A node whose clients have returned to ZooKeeper has metrics, but no mode.
+  if (!probed && report.mirror != status::mirror_problem::returned) report = {.known_level = 0};
   report.id = to.id;
   report.role = probed ? probed->role : status::node_role::looking;
   report.zxid = probed ? probed->zxid : 0;

@@ -64,6 +64,8 @@ status::node_report report_from_metrics(node_access& access, const endpoint& por
   // The first release has no metrics of feature levels.
   report.ensemble_level = static_cast<level_t>(metric("ensemble_level").value_or(first_level));
   report.known_level = static_cast<level_t>(metric("known_level").value_or(first_level));
+  const auto hold = metric("migration_hold").value_or(0);
+  if (hold != 0) report.mirror = hold == 1 ? status::mirror_problem::held : status::mirror_problem::returned;
   const auto backup_age_ms = metric("backup_age");
   if (!backup_age_ms) return report;
   auto& backups = report.backups.emplace();

@@ -43,6 +43,18 @@ void require_evidence(const status::ensemble_view& view, node_access& access) {
                       (running.size() == 1 ? " seems" : " seem") + " to run, but " + no_answer_text(asked, access));
 }
 
+/// A follower has a leader. Without a node's status, the survey may only have missed that leader's client port.
+void require_leader_of_followers(const status::ensemble_view& view) {
+  if (view.self != 0 || view.is_serving()) return;
+  for (const auto& node : view.nodes) {
+    if (!node.report || node.report->role != status::node_role::follower) continue;
+    throw unknown_state(std::string("the state of the ensemble is unknown: ") +
+                        (node.report->is_on_way_back() ? "`troupe migrate back` holds its writes, and " : "") +
+                        "a node follows a leader whose client port was not found. Add diag to `four-letter-words`, or "
+                        "name all nodes in --server");
+  }
+}
+
 http_port http_port_of(const surveyed_ensemble& surveyed, const status::node_entry& node) {
   const auto name = "node " + std::to_string(node.id);
   if (!node.report || !node.report->is_complete())
@@ -108,7 +120,10 @@ class survey_run {
       ask_member(now.view, *entry);
       now = status::merge_answers(configured, answers_);
     }
-    if (!knows_processes()) require_evidence(now.view, access_);
+    if (!knows_processes()) {
+      require_evidence(now.view, access_);
+      require_leader_of_followers(now.view);
+    }
     return result_of(std::move(now));
   }
 

@@ -40,7 +40,7 @@ struct unknown_state : std::runtime_error {
 };
 
 /// Asks the named nodes, then the members whose reports are still missing, and merges the answers. Throws unknown_state if no node
-/// answers, unless all members are known to be down.
+/// answers, unless all members are known to be down. It also throws if no node gives its status, and a follower's leader is not found.
 surveyed_ensemble survey(const named_ensemble&, node_access&);
 
 /// The HTTP port of each node, as seen from the machine that has run the survey.

@@ -164,6 +164,16 @@ TEST_CASE_FIXTURE(three_machines, "a node of the first release is not sent a wor
   CHECK(found.now.view.is_down(1));
 }
 
+TEST_CASE_FIXTURE(three_machines, "without diag, neither a missed leader nor the way back is a lost quorum") {
+  const std::string metrics = "zk_global_sessions\t7\nzk_migration_hold\t";
+  answers[host(1)] = {{"srvr", "Mode: follower\n"}, {"mntr", metrics + "1\n"}, {"conf", "serverId=1\n"}};
+  CHECK_THROWS_AS(of_files({configured(1)}), unknown_state);
+  answers[host(2)] = {{"srvr", "Mode: leader\n"}, {"conf", "serverId=2\n"}};
+  CHECK(of_files({configured(1)}).now.findings.at(0).id == "migration-hold");
+  answers = {{host(1), {{"mntr", metrics + "2\n"}, {"conf", "serverId=1\n"}}}};
+  CHECK(of_files({configured(1)}).now.findings.at(0).id == "returned-to-zookeeper");
+}
+
 TEST_CASE_FIXTURE(three_machines, "a node that does not allow diag is asked by HTTP") {
   serve(healthy(1));
   answers[host(1)]["/status"] = std::exchange(answers[host(1)]["diag"], "diag is not in the whitelist");
