@@ -141,11 +141,12 @@ class WayBack(RunbookCase):
         self.assertRegex(self.troupe.attempt("back", *first)[1], "(?s)The plan.*add --yes")
         self.assertIn("give --in-place", self.troupe.attempt("back", "--zookeeper=" + self.troupe.host(1), first[1], "--yes")[1])
         self.assertIn("on their ports", self.troupe.migrate("back", "--zookeeper=" + self.troupe.connect, first[1], "--dry-run"))
-        self.assertIn("leave out --no-wait", self.troupe.attempt("back", *first, "--zookeeper-tls-ca=ca.pem", "--no-wait", "--yes")[1])
+        self.assertRegex(self.troupe.attempt("back", *first, "--zookeeper-tls-ca=ca.pem", "--no-wait", "--dry-run")[1],
+                         "(?s)(?=.*cannot ask ZooKeeper over TLS).*Dry run")
         # The resolver rejects an empty label without asking a name server.
         typo = "zk..invalid:2181"
-        self.assertIn("cannot tell whether", self.troupe.attempt("back", "--zookeeper=" + typo, first[1], "--no-wait", "--yes")[1])
-        self.troupe.migrate("back", "--zookeeper=" + typo, "--assume-stopped=" + typo, f"--into={self.dir}/typo", "--no-wait", "--yes")
+        self.assertIn("Warning: cannot tell whether",
+                      self.troupe.migrate("back", "--zookeeper=" + typo, f"--into={self.dir}/typo", "--no-wait", "--yes"))
         self.assertIn("cannot tell whether", self.troupe.attempt("back", "--cancel", "--yes")[1])
         self.assertIn("--cancel first", self.troupe.attempt("back", "--in-place", "--yes")[1])
         self.troupe.migrate("back", "--cancel", "--yes", "--assume-stopped=" + typo)

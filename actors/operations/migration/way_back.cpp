@@ -157,33 +157,23 @@ bool way_back::names_the_nodes(const std::string& servers) {
   const auto own = std::ranges::count_if(listed, [&](const endpoint& port) {
     return std::ranges::find(nodes, port.text()) != nodes.end() || env_.ask_successor(port.text()).is_troupe;
   });
-  if (own == 0) return false;
-  if (own == std::ssize(listed) && listed.size() >= nodes.size()) return true;
-  throw refused(
-      "--zookeeper has addresses of Troupe nodes, but is not the list of all nodes. If ZooKeeper is to take the nodes' "
-      "own addresses, give --in-place instead");
+  return own != 0 && own == std::ssize(listed) && listed.size() >= nodes.size();
 }
 
 bool way_back::is_assumed_stopped(const std::string& address) const {
   return std::ranges::find(stopped_, address) != stopped_.end();
 }
 
-std::optional<endpoint> way_back::find_listener(const std::string& servers) {
-  std::optional<endpoint> listener;
-  std::string problems;
-  std::string unknown;
+way_back::probed_servers way_back::probe_servers(const std::string& servers) {
+  probed_servers found;
   for (const auto& port : parse_client_ports(servers)) {
     const auto state = env_.probe_port(port);
-    if (state.is == port_state::kind::listens && !listener) listener = port;
+    if (state.is == port_state::kind::listens && !found.listener) found.listener = port;
     if (state.is != port_state::kind::unknown || is_assumed_stopped(port.text())) continue;
-    problems += " (" + port.text() + ": " + state.error + ")";
-    append_item(unknown, ",", port.text());
+    found.problems += " (" + port.text() + ": " + state.error + ")";
+    append_item(found.unknown, ",", port.text());
   }
-  if (listener || unknown.empty()) return listener;
-  throw refused("cannot tell whether ZooKeeper runs" + problems +
-                ". If an address is wrong, run `troupe migrate back` with the right --zookeeper. If you know that no "
-                "server runs there, add --assume-stopped=" +
-                unknown);
+  return found;
 }
 
 void way_back::check(const commit::way_back_answer& surveyed, const std::string& servers) {
@@ -199,10 +189,16 @@ void way_back::check(const commit::way_back_answer& surveyed, const std::string&
                   (held->is_in_place() ? "the nodes' own addresses" : held->servers) +
                   ": go on with that, or run this command with --cancel first");
   if (servers == tree::servers_in_place) return require_in_place_support();
-  if (const auto listener = find_listener(servers); listener && !held)
+  const auto found = probe_servers(servers);
+  if (found.listener && !held)
     throw refused(
-        "a server listens at " + listener->text() +
+        "a server listens at " + found.listener->text() +
         ". If it is ZooKeeper, stop it first. If ZooKeeper is to take the nodes' own addresses, give --in-place");
+  // The name of a container or pod resolves only once it runs, and a hold lets nobody write.
+  if (!found.unknown.empty())
+    options_.report("Warning: cannot tell whether ZooKeeper runs" + found.problems +
+                    ". If an address is wrong, run this command with the right --zookeeper before you start ZooKeeper, "
+                    "or two clients may hold one lock.");
 }
 
 tree::hold way_back::hold(const std::string& servers) {
@@ -304,9 +300,15 @@ void way_back::check_cancel(const tree::hold& held) {
         "it is too late to cancel: ZooKeeper has served the export, and may have later writes. To use Troupe again, "
         "migrate from ZooKeeper");
   if (held.is_in_place()) return require_all_nodes();
-  if (const auto listener = find_listener(held.servers))
-    throw refused("cannot cancel, because a server listens at " + listener->text() +
+  const auto found = probe_servers(held.servers);
+  if (found.listener)
+    throw refused("cannot cancel, because a server listens at " + found.listener->text() +
                   ". Stop all ZooKeeper servers first, unless they have served the export");
+  if (!found.unknown.empty())
+    throw refused("cannot tell whether ZooKeeper runs" + found.problems +
+                  ". If an address is wrong, run `troupe migrate back` with the right --zookeeper. If you know that no "
+                  "server runs there, add --assume-stopped=" +
+                  found.unknown);
 }
 
 commit::way_back_answer way_back::cancel(const tree::hold& held) {

@@ -62,7 +62,7 @@ class way_back {
 
   /// The state of a node that has a leader. Changes nothing.
   commit::way_back_answer survey();
-  /// True if the list has the nodes' own addresses. Refuses one that has only some of them.
+  /// True if the list has the addresses of all nodes, and no other.
   bool names_the_nodes(const std::string& servers);
   /// The checks before `hold`.
   void check(const commit::way_back_answer& surveyed, const std::string& servers);
@@ -80,6 +80,12 @@ class way_back {
   commit::way_back_answer cancel(const tree::hold&);
 
  private:
+  struct probed_servers {
+    std::optional<endpoint> listener;  ///< the first server that listens
+    std::string unknown;               ///< the addresses that neither accept nor refuse a connection
+    std::string problems;              ///< their errors
+  };
+
   /// Tries the nodes in turn, until one that has a leader answers.
   commit::way_back_answer ask(const commit::way_back_order&, waiting&, const std::string& consequence);
   /// Says where ZooKeeper serves in the place of that node. Empty if it does not.
@@ -87,8 +93,7 @@ class way_back {
   void require_in_place_support();
   bool answers_as_node(const std::string& address, std::string& problem);
   bool is_assumed_stopped(const std::string& address) const;
-  /// The first server that listens. Refuses an address of which that is unknown.
-  std::optional<endpoint> find_listener(const std::string& servers);
+  probed_servers probe_servers(const std::string& servers);
   void require_all_nodes();
 
   way_back_environment& env_;

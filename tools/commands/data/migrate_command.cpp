@@ -240,9 +240,9 @@ migration::remote_way_back way_back_of(const migrate_options& o) {
 
 int return_to_zookeeper(const migrate_options& o) {
   if (o.back.no_wait && o.zookeeper.wants_tls())
-    throw usage_error(
-        "migrate back: the nodes cannot ask ZooKeeper over TLS, so only this command can release their clients: leave "
-        "out --no-wait");
+    complain(
+        "the nodes cannot ask ZooKeeper over TLS: run this command without --no-wait before you start ZooKeeper, or "
+        "two clients may hold one lock");
   auto env = way_back_of(o);
   auto options = o.back;
   options.servers = o.zookeeper.servers;
