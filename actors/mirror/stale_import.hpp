@@ -1,9 +1,12 @@
 #pragma once
 /// Keeps a node from serving old data after ZooKeeper has run again on the files beside it.
 
+#include <filesystem>
 #include <optional>
+#include <vector>
 
 #include "actors/config/configuration.hpp"
+#include "persistence/zookeeper/layout.hpp"
 
 namespace troupe::actors {
 
@@ -11,5 +14,7 @@ namespace troupe::actors {
 /// since the node first saw them. Returns the zxid that `record_zookeeper_files` has to store, if any.
 std::optional<zxid_t> refuse_stale_import(const node_config&);
 void record_zookeeper_files(const node_config&, zxid_t);
+/// Notes in a new data directory whose files an import has read. `record_zookeeper_files` replaces the note.
+void record_imported_servers(const std::filesystem::path& data_dir, const std::vector<zookeeper::server_files>&);
 
 }  // namespace troupe::actors

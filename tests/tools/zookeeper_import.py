@@ -347,6 +347,20 @@ class SeveralServers(ZooCfgTest):
         self.assertEqual(harness.run("import", self.server(3, 2, b"/a"), f"--into={own}")[0], 0)
         self.wait_until_serving(self.start_node(1, port, ""), port)
 
+    def test_a_longer_log_is_only_a_warning_on_a_server_that_the_imported_majority_left_out(self):
+        early_copy = self.server(4, 1, b"/a")
+        (self.dir / "data-4/myid").write_text("1\n")
+        self.server(1, 1, b"/a", b"/proposed")
+        followers = self.server(2, 1, b"/a"), self.server(3, 1, b"/a")
+        own, port = self.dir / "data-1/troupe", harness.free_ports(1)
+        self.assertEqual(harness.run("import", early_copy, *followers, f"--into={own}")[0], 0)
+        self.assertEqual(self.start_node(1, port, "").wait(harness.PATIENCE_S), 2)
+        shutil.rmtree(own)
+        self.assertEqual(harness.run("import", *followers, f"--into={own}")[0], 0)
+        node = self.start_node(1, port, "")
+        self.wait_until_serving(node, port)
+        self.assertIn("the import ends at 0x100000001", node.log.read_text())
+
     def test_a_node_that_began_without_zookeepers_files_notices_a_log_but_not_a_snapshot(self):
         folder, port = self.dir / "data-1/version-2", harness.free_ports(1)
         for written in None, "snapshot.900000000":

@@ -10,6 +10,7 @@
 #include <memory>
 #include <span>
 
+#include "actors/mirror/stale_import.hpp"
 #include "actors/operations/migration/directory_import.hpp"
 #include "actors/operations/migration/server_import.hpp"
 #include "actors/zkclient/permissions.hpp"
@@ -106,10 +107,15 @@ class local_import final : public migration::import_environment {
 
   void create(const std::filesystem::path& directory, epoch_t epoch, const tree::state_delta& checkpoint) override try {
     with_progress("writing", [&](progress_bar& bar) {
-      persistence::found_directory({{.directory = directory}, epoch}, [&](persistence::state_store& to) {
+      const auto fill = [&](persistence::state_store& to) {
         write_checkpoint(checkpoint, to, bar);
         return zab::lineage{{persistence::system_medium().fresh_id()}};
-      });
+      };
+      const auto write = [&](const std::filesystem::path& staged) {
+        persistence::write_founded_files({{.directory = staged}, epoch}, fill, persistence::system_volume());
+        actors::record_imported_servers(staged, servers_);
+      };
+      persistence::create_data(directory, write, persistence::system_volume());
     });
     std::cout << directory.string() << ": imported; a node can now start with this data directory\n";
     has_imported_ = true;
