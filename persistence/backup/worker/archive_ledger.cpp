@@ -7,6 +7,32 @@
 
 namespace troupe::backup {
 
+namespace {
+
+/// The first zxid from `earliest` on at which the log of a base backup of this history ends; at most the recovery point.
+zxid_t first_archive_end(const contents& all, zxid_t earliest) {
+  const auto& newest = all.bases.back();
+  auto first = all.end_of(newest);
+  for (const auto& base : all.bases) {
+    if (relate(lineage_of(base), lineage_of(newest)) != relation::same) continue;
+    const auto end = all.end_of(base);
+    if (end >= earliest) first = std::min(first, end);
+  }
+  return first;
+}
+
+/// Where archiving continues. Base backups may have overtaken it, and the moments before them need the backlog.
+/// `retained_after`: the nodes retain their logs after this zxid; 0 if that is unknown.
+zxid_t archive_resume_point(const contents& all, zxid_t retained_after) {
+  const auto& newest = all.bases.back();
+  const auto end = all.end_of(newest);
+  // The log within the newest backup is archived too, so that the previous backup can stand in for it.
+  const auto earliest = end == newest.last ? newest.checkpoint : end;
+  return first_archive_end(all, retained_after != 0 ? std::min(earliest, retained_after) : earliest);
+}
+
+}  // namespace
+
 archive_ledger::archive_ledger(const policy& when, archive_state known) : when_(when), state_(std::move(known)) {
   now_.base_ms = state_.base_ms;
   now_.kept = state_.log_end;
@@ -77,7 +103,7 @@ std::vector<std::string> archive_ledger::on_listed(const listing_check::result& 
   if (may_write) state_.lease_token = check.lease_token;
   state_.rival = {};
   const auto archived_before = check.listing.series > series_of(state_.base_name) ? 0 : state_.archived;
-  plan_from_listing(check);
+  plan_from_listing(check, may_write);
   adopt_test(check.last_test);
   if (!may_write) return {};
 
@@ -95,7 +121,7 @@ std::vector<std::string> archive_ledger::on_listed(const listing_check::result& 
   return losses;
 }
 
-void archive_ledger::plan_from_listing(const listing_check::result& check) {
+void archive_ledger::plan_from_listing(const listing_check::result& check, bool may_write) {
   writer_ = check.admitted.writer;
   starts_timeline_ = check.admitted.new_timeline;
   const auto base_before = state_.base_name;
@@ -111,7 +137,8 @@ void archive_ledger::plan_from_listing(const listing_check::result& check) {
   now_.base_wanted = base != nullptr && !check.can_read_newest;
   const auto id = writer_.origin.history.id;
   now_.base_outdated = base != nullptr && (base->key != check.key_id || (id != 0 && base->history.id != id));
-  now_.kept = base != nullptr ? end_of_archived_log(listing_) : 0;
+  // A stopping node has only seconds for its last transactions, so it leaves the backlog to the next worker.
+  now_.kept = base != nullptr ? archive_resume_point(listing_, may_write ? now_.kept : 0) : 0;
   if (base == nullptr) now_.proven_ms = 0;
 }
 
@@ -141,7 +168,15 @@ const manifest* archive_ledger::newest_base() const {
 
 // ---- the log archive and base backups
 
+bool archive_ledger::is_at_end_of_range() const {
+  return std::ranges::count(coverage_of(listing_).ranges, now_.kept, &restorable_range::last) != 0;
+}
+
 void archive_ledger::on_archived(const log_archiving::result& done, zxid_t in_base) {
+  if (done.trimmed && now_.kept < state_.archived && newest_base() != nullptr) {
+    now_.kept = first_archive_end(listing_, now_.kept + 1);
+    return;
+  }
   if (done.trimmed && now_.kept < in_base) {
     now_.kept = in_base;
     return;

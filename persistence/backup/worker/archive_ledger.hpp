@@ -34,12 +34,14 @@ class archive_ledger {
   const situation& now() const { return now_; }
   const contents& listing() const { return listing_; }
   const node_history& writer() const { return writer_; }
+  /// True if archiving continues where a restorable range ends. Only there does a trimmed log leave a gap.
+  bool is_at_end_of_range() const;
   /// The ensemble's digest at the latest transaction that the newest backup reaches. Nothing: more log has to be archived first.
   std::optional<tree::tree_sum> digest_to_compare() const;
 
  private:
   void set_listing(contents);
-  void plan_from_listing(const listing_check::result&);
+  void plan_from_listing(const listing_check::result&, bool may_write);
   void adopt_test(const std::optional<proof>&);
   void note_failed_test(bool damaged);
   const manifest* newest_base() const;

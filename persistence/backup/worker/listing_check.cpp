@@ -97,17 +97,6 @@ void listing_check::repair(store& repository) {
           "the backup " + base.name + " cannot be restored until the key " + base.key + " is added to the key file");
 }
 
-zxid_t end_of_archived_log(const contents& all) {
-  const auto& newest = all.bases.back();
-  const auto end = all.end_of(newest);
-  if (end != newest.last || all.bases.size() < 2) return end;
-  const auto& previous = all.bases[all.bases.size() - 2];
-  const auto before = all.end_of(previous);
-  return before >= newest.checkpoint && relate(lineage_of(previous), lineage_of(newest)) == relation::same
-             ? std::min(before, newest.last)
-             : end;
-}
-
 std::optional<gap> open_gap_in(const contents& all) {
   contents newest;
   newest.bases = {all.bases.back()};

@@ -48,8 +48,6 @@ class listing_check final : public task {
   result result_;
 };
 
-/// From where on the log is still to be archived. Not simply from the newest base backup: the log of the previous one goes on.
-zxid_t end_of_archived_log(const contents&);
 /// A gap in the log after the newest base backup.
 std::optional<gap> open_gap_in(const contents&);
 catalog catalog_of(const contents&, const coverage&, const archive_state& earlier);

@@ -26,6 +26,13 @@ std::string without_url_secrets(std::string text) {
   return text;
 }
 
+std::string trimmed_log_warning(const archive_state& state) {
+  return "gap in the log archive: transactions after " + persistence::zxid_text(state.log_end) +
+         " were trimmed before they were archived; " +
+         (state.log_end < state.archived ? "continuing from the next base backup" : "taking a new base backup") +
+         ". If this recurs, raise log-retain-bytes";
+}
+
 }  // namespace
 
 worker::worker(node_files node, const worker_settings& settings, const archive_state& known)
@@ -271,15 +278,10 @@ void worker::on_ended(const listing_check& check) {
 void worker::on_ended(const log_archiving& archiving) {
   if (archiving.failure() || archiving.needs_admission()) return;
   const auto& result = archiving.outcome();
-  if (result.trimmed)
-    log(severity::warning, "gap in the log archive: transactions after " + persistence::zxid_text(now().kept) +
-                               " were trimmed before they were archived; taking a new base backup. If this recurs, "
-                               "raise log-retain-bytes");
+  if (result.trimmed && ledger_.is_at_end_of_range()) log(severity::warning, trimmed_log_warning(ledger_.state()));
   const auto& background = at(lane::background).running;
   const bool takes_base = background && std::holds_alternative<base_backup>(*background);
-  const auto in_running_base = takes_base ? background_begun_at_ : 0;
-  // A stopped node takes no base backup. If it lacks the log of the previous one, it continues the newest.
-  ledger_.on_archived(result, order_.node_stopped ? ledger_.state().archived : in_running_base);
+  ledger_.on_archived(result, takes_base ? background_begun_at_ : 0);
   at(lane::archive).failures = 0;
   if (order_.node_stopped) {
     admitted_ = result.more_waits || result.trimmed;
@@ -302,10 +304,14 @@ void worker::on_ended(const log_merge& merge) {
 
 void worker::on_ended(const base_backup& backup) {
   pruning_wanted_ = backup.outcome().taken.has_value();
-  if (pruning_wanted_)
-    ledger_.on_base_taken(backup.outcome());
-  else
+  if (!pruning_wanted_) {
     admitted_ = false;
+    return;
+  }
+  // If the log was trimmed outside the restorable ranges, only the end of this backup shows whether that leaves a gap.
+  const bool is_trim_unreported = now().base_wanted && !ledger_.is_at_end_of_range();
+  ledger_.on_base_taken(backup.outcome());
+  if (is_trim_unreported && now().base_wanted) log(severity::warning, trimmed_log_warning(ledger_.state()));
 }
 
 void worker::on_ended(const pruning&) { listing_wanted_ = true; }

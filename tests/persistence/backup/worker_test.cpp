@@ -187,6 +187,83 @@ TEST_CASE_FIXTURE(kept_node, "a gap that the base backup under way closes is war
   CHECK(worker.now().kept == last());
 }
 
+struct node_with_gap_warnings : kept_node {
+  int gap_warnings = 0;
+
+  node_with_gap_warnings() {
+    around.log = [this](const notice& line) { gap_warnings += line.text.starts_with("gap in the log") ? 1 : 0; };
+  }
+
+  void catch_up(driven_worker& worker) {
+    for (int round = 0; round < 5; ++round) {
+      now_ms += settings.when.check_every_ms();
+      worker.work(last());
+    }
+    CHECK(worker.state().archived == last());
+  }
+};
+
+TEST_CASE_FIXTURE(node_with_gap_warnings, "the backlog is archived although base backups have overtaken it") {
+  fill_store();
+  driven_worker first(kept, data.path, settings, around);
+  first.work(last());
+  for (int i = 0; i < 2; ++i) {
+    create();
+    create();
+    node.state->write(node.database->take_delta());
+    kept.take(data.path, last(), now_ms);
+  }
+  create();
+  driven_worker next(kept, data.path, settings, around, first.state());
+  int gaps = 0;
+  SUBCASE("by the same worker") { catch_up(first); }
+  SUBCASE("by the next worker") { catch_up(next); }
+  SUBCASE("after a stopping node has archived only its last transactions") {
+    driven_worker stopping(kept, data.path, settings, around, first.state());
+    stopping.order.node_stopped = true;
+    stopping.work(last());
+    REQUIRE(stopping.state().archived == last());
+    REQUIRE(coverage_of(kept.list()).gaps.size() == 2);
+    catch_up(next);
+  }
+  SUBCASE("as far as the node still has it") {
+    node.log->trim(kept.list().bases.at(1).last);
+    while (node.log->trim_pending()) node.log->write({});
+    gaps = 1;
+    catch_up(next);
+  }
+  const auto all = kept.list();
+  REQUIRE(all.bases.size() == 3);
+  CHECK(gap_warnings == gaps);
+  CHECK(std::ssize(coverage_of(all).gaps) == gaps);
+  CHECK(verify(kept, all, all.bases[gaps == 0 ? 0 : 1]).last == last());
+}
+
+TEST_CASE_FIXTURE(node_with_gap_warnings, "a log that is trimmed before the first base backup leaves no gap") {
+  const auto ordered_at = last();
+  lose_log();
+  SUBCASE("if the worker notices during the backup") { keep_writing(1); }
+  SUBCASE("if the worker notices afterwards") {}
+  driven_worker worker(kept, data.path, settings, around);
+  worker.work(ordered_at);
+  worker.work(last());
+  catch_up(worker);
+  CHECK(gap_warnings == 0);
+  CHECK(kept.list().bases.size() == 1);
+}
+
+TEST_CASE_FIXTURE(node_with_gap_warnings,
+                  "a log that is trimmed beyond the first base backup in progress leaves a gap") {
+  around.committed = [this, base_end = last()] {
+    if (last() == base_end) lose_log();
+    return last();
+  };
+  driven_worker worker(kept, data.path, settings, around);
+  catch_up(worker);
+  CHECK(gap_warnings == 1);
+  CHECK(worker.state().gaps == 1);
+}
+
 TEST_CASE_FIXTURE(kept_node, "a trial rests behind each part of a backup, however small its file is") {
   driven_worker(kept, data.path, settings, around).work(last());
   int rests = 0;
