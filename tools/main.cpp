@@ -159,15 +159,26 @@ void exit_at_stop_signals() {
     static_cast<void>(std::signal(number, [](int received) { std::_Exit(signal_exit_base + received); }));
 }
 
+/// A signal that does not stop the node and arrives during the start waits until the node runs.
+void hold_harmless_signals() {
+  sigset_t held;
+  sigemptyset(&held);
+  sigaddset(&held, SIGHUP);
+  sigaddset(&held, SIGQUIT);
+  pthread_sigmask(SIG_BLOCK, &held, nullptr);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  const bool is_node = argc > 1 && std::string_view(argv[1]) == "node";
+  if (is_node) hold_harmless_signals();
   if (::getpid() == 1) exit_at_stop_signals();
   adopt_former_variable("TROUPE_TLS_CA", "TROUPE_TLS_AUTHORITIES");
   try {
     // Only a node reports the problems. They may be normal for the host, and would accompany every command.
     for (const auto& problem : tools::apply_host_tls_settings())
-      if (argc > 1 && std::string_view(argv[1]) == "node")
+      if (is_node)
         tools::complain(tools::host_openssl_file + (": " + problem) +
                         ". Correct it, or name another file in OPENSSL_CONF");
     if (const auto code = run_shell(argc, argv)) return *code;

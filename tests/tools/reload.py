@@ -1,6 +1,10 @@
 """SIGHUP reloads the configuration. Certificates are in certificates.py."""
+import contextlib
+import os
+import signal
 import unittest
 
+import harness
 from raw_client import EXISTS, path_and_watch
 from single_node import SingleNodeTest
 
@@ -16,6 +20,22 @@ class Reload(SingleNodeTest):
         self.assertNotIn("needs a restart", logged)
         self.assertEqual(self.log.wait_for("reload complete").count("reload complete"), 1, "the level warn did not suppress the first one")
         self.assertEqual(client.request(EXISTS, path_and_watch("/"))[0], 0)
+        self.stop()
+
+    def test_a_reload_while_the_node_first_reads_its_configuration_waits_for_the_start(self):
+        pipe = self.dir / "slow.conf"
+        os.mkfifo(pipe)
+        self.spawn(f"--config-file={pipe}")
+
+        def open_if_read():
+            with contextlib.suppress(OSError):
+                return os.open(pipe, os.O_WRONLY | os.O_NONBLOCK)
+
+        with open(harness.wait_until(open_if_read, "the node opens its configuration"), "wb", buffering=0) as writer:
+            os.replace(self.configure(), pipe)
+            writer.write(pipe.read_bytes())
+            self.node.send_signal(signal.SIGHUP)
+        self.wait_for_line("reload complete")
         self.stop()
 
     def test_a_bad_file_changes_nothing(self):

@@ -68,15 +68,6 @@ void hold_signals() {
          SIG_IGN);  // a write past `ulimit -f` fails, and the node says which one, instead of ending without a word
 }
 
-/// A signal that does not stop the node and arrives during the start waits until the node runs.
-void hold_harmless_signals() {
-  sigset_t held;
-  sigemptyset(&held);
-  sigaddset(&held, SIGHUP);
-  sigaddset(&held, SIGQUIT);
-  pthread_sigmask(SIG_BLOCK, &held, nullptr);
-}
-
 /// Lines wait in a bounded queue for a thread of their own; the oldest go when it is full.
 std::shared_ptr<spdlog::logger> open_log(const node_config& config) {
   spdlog::init_thread_pool(log_queue_lines, 1);
@@ -265,7 +256,6 @@ int node_command(const node_options& options) {
     print_configuration(std::cout, loaded.config, caf);
     return std::cout.flush() ? 0 : 1;
   }
-  hold_harmless_signals();
   ::prctl(PR_SET_NAME, "troupe");  // After a restart in place, the kernel calls the process "exe".
   kerberos::use_configuration(loaded.config.kerberos_config);
   actors::ping_watchdog_during_start();
