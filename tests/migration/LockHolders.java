@@ -1,4 +1,4 @@
-// A Curator client and a plain Java client with their defaults, apart from the session timeout. Each holds a lock, and writes all the
+// A Curator client and a plain Java client with the given session timeout, or with "default" settings. Each holds a lock, and writes all the
 // time. For each line of input, both write once more and check their locks; the program then prints their sessions.
 
 import java.util.Scanner;
@@ -7,6 +7,7 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.framework.state.ConnectionState;
+import org.apache.curator.retry.ExponentialBackoffRetry;
 import org.apache.curator.retry.RetryForever;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
@@ -46,8 +47,12 @@ public class LockHolders {
   }
 
   public static void main(String[] args) throws Exception {
-    int timeoutMs = Integer.parseInt(args[1]);
-    CuratorFramework curator = CuratorFrameworkFactory.newClient(args[0], timeoutMs, timeoutMs, new RetryForever(100));
+    // The plain client has no default timeout, so it takes that of zkCli. Curator has no default retry policy.
+    boolean isDefault = args[1].equals("default");
+    int timeoutMs = isDefault ? 30_000 : Integer.parseInt(args[1]);
+    CuratorFramework curator = isDefault
+        ? CuratorFrameworkFactory.newClient(args[0], new ExponentialBackoffRetry(1000, 3))
+        : CuratorFrameworkFactory.newClient(args[0], timeoutMs, timeoutMs, new RetryForever(100));
     curator.getConnectionStateListenable().addListener((ignored, state) -> {
       if (state == ConnectionState.LOST) fail("Curator has lost its session");
     });

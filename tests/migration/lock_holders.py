@@ -1,5 +1,6 @@
 """Clients that must keep their locks through a migration."""
 
+import os
 import re
 import select
 import subprocess
@@ -13,6 +14,8 @@ import harness
 import zoo_servers
 
 SESSION_TIMEOUT_S = 15
+# On a loaded machine, a default kazoo client can back off for longer than its session lasts.
+DEFAULT_CLIENTS = os.environ.get("DEFAULT_CLIENTS") == "1"
 
 
 class LockHolders:
@@ -20,12 +23,13 @@ class LockHolders:
 
     def __init__(self, case, connect, timeout_s=SESSION_TIMEOUT_S):
         self._java = subprocess.Popen([*zoo_servers.JAVA, "-cp", ":".join([clients.compiled_curator_clients(), *clients.JARS]),
-                                       "LockHolders", connect, str(timeout_s * 1000)],
+                                       "LockHolders", connect, "default" if DEFAULT_CLIENTS else str(timeout_s * 1000)],
                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         case.addCleanup(self._java.communicate)
         case.addCleanup(self._java.kill)
         again = {"max_tries": -1, "delay": 0.05, "max_delay": 0.2, "ignore_expire": False}
-        self.kazoo = KazooClient(connect, timeout=timeout_s, connection_retry=KazooRetry(**again), command_retry=KazooRetry(**again))
+        tuned = {"timeout": timeout_s, "connection_retry": KazooRetry(**again), "command_retry": KazooRetry(**again)}
+        self.kazoo = KazooClient(connect) if DEFAULT_CLIENTS else KazooClient(connect, **tuned)
         case.addCleanup(harness.close_client, self.kazoo)
         self.kazoo.start(harness.PATIENCE_S)
         self._lock = self.kazoo.Lock("/kazoo-lock")
