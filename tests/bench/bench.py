@@ -81,7 +81,7 @@ def aligned(cells, header):
     return "  ".join(cell.strip("*").ljust(width) for cell, width in zip(cells, widths)).rstrip()
 
 
-def show(row, committed, header):
+def show(row, committed, header, against_other):
     """Prints the new figures above the committed ones. True if they are worse, unless other work disturbed them."""
     print(aligned(row.cells(), header))
     old = committed.get(row.name)
@@ -89,6 +89,8 @@ def show(row, committed, header):
         print(aligned(["  committed", *(old[1:] if len(old) == len(header) else old[1:3])], header))
     disturbed = row.disturbed()
     fell = row.fell(old) if old and not disturbed else ""
+    if against_other and not disturbed:
+        fell = row.fell_behind_other()
     if disturbed or fell:
         print("  " + (disturbed or fell))
     sys.stdout.flush()
@@ -110,7 +112,7 @@ def measure(how, group, names, committed):
             for title, (unit, sides) in found.items():
                 kind = {"stale-reads": tables.ShareRow, "deployed": tables.FloorRow, "instructions": tables.CountRow}.get(group, tables.Row)
                 rows.append(kind(title, unit, sides))
-                if show(rows[-1], committed, header_of(how, group)):
+                if show(rows[-1], committed, header_of(how, group), how.against and len(sides) > 1):
                     fallen.append(title)
     return rows, failed, fallen
 

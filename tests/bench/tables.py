@@ -81,6 +81,11 @@ class Row:
         noise = max(NOISE, (max(new) - min(new)) / max(middle, 1e-9))
         return "FELL by %.0f %%, noise is %.0f %%" % (100 - 100 * change, 100 * noise) if change < 1 - noise else ""
 
+    def fell_behind_other(self) -> str:
+        """Like `fell`, but compares with the second side, which is another build of Troupe."""
+        other = self.sides[1]
+        return self.fell(type(self)(self.name, self.unit, [other, other]).cells())
+
 
 class ShareRow(Row):
     """Percentages of `reads`, where less is better. They have no ratio, because either side may be zero."""

@@ -84,6 +84,11 @@ class Tables(unittest.TestCase):
         self.assertEqual(row((1000, 1000, 1000), (500, 500, 500)).fell(committed), "")  # a slower machine
         self.assertEqual(row((4000, 4000, 4000)).fell(committed), "")
 
+    def test_a_loss_against_another_executable_is_reported(self):
+        self.assertIn("FELL by 25 %", row((750, 750, 750), (1000, 1000, 1000)).fell_behind_other())
+        self.assertEqual(row((950, 950, 950), (1000, 1000, 1000)).fell_behind_other(), "")
+        self.assertIn("WORSE by 20 %", tables.CountRow("set", "instructions", [runs(1200), runs(1000)]).fell_behind_other())
+
     def test_a_tenth_more_instructions_are_a_regression(self):
         def counted(instructions):
             return tables.CountRow("setData 1x1", "instructions", [[{"value": instructions, "calls": 12.5}]])
