@@ -27,7 +27,8 @@ def files_of(root):
 
 
 def anchors(text):
-    """Headings, as GitHub makes anchors of them."""
+    """Headings, as GitHub makes anchors of them, and the anchors that keep the former name of a heading."""
+    yield from re.findall(r'<a id="([^"]+)">', text)
     for heading in re.findall(r"^#+ (.*)$", FENCE.sub("", text), re.M):
         yield re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
 

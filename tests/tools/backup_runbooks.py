@@ -46,7 +46,7 @@ class Runbooks(ScheduledBackups):
         self.wait_for_restore_test()
         client.create("/app/config", b"good", makepath=True)
         self.follow("List, verify and take backups by hand")
-        self.follow("Clones and take-overs")
+        self.follow("The lease")
 
         undo_deletion, undo_write = self.blocks.pop("Undo a deletion or a bad write")
         client.delete("/app", recursive=True)
