@@ -8,6 +8,7 @@ from layout import PACKAGING, normalized
 from system import System, output
 
 USER = 10001
+ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 # A new named volume gets the owner and the mode of the directory at which it is mounted.
 WRITABLE = ["var/lib/troupe", "data", "datalog", "conf"]
 # As in Bitnami's and Confluent's images, the group root may write too. An engine gives that group to a user such as "1001".
@@ -43,11 +44,11 @@ def complete_root(root: Path, system: System) -> None:
     for name in "entrypoint", "troupe-pod":
         shutil.copy(PACKAGING / "container" / name, root / scripts)
     for name, program in PROGRAMS.items():
-        system.copy(Path("/bin", program), root / "usr/bin" / name, root / "opt/troupe/lib")
+        system.copy(system.find(f"bin/{program}"), root / "usr/bin" / name, root / "opt/troupe/lib")
     for name in set(output("/bin/busybox", "--list").split()) - {*PROGRAMS, "sh"}:
         (root / "usr/bin" / name).symlink_to("busybox")
     # The file in /etc/ssl may also have the builder's private CAs.
-    certificates = sorted(Path("/usr/share/ca-certificates/mozilla").glob("*.crt"))
+    certificates = sorted(system.find("share/ca-certificates/mozilla").glob("*.crt"))
     system.record(certificates[0], "ca-certificates.crt")
     (root / "etc/ssl/certs/ca-certificates.crt").write_text("\n".join(file.read_text() for file in certificates))
 
@@ -64,7 +65,7 @@ def with_permissions(entry: tarfile.TarInfo) -> tarfile.TarInfo:
     return entry
 
 
-def build(root: Path, work: Path, tag: str, to: Path) -> None:
+def build(root: Path, work: Path, tag: str, machine: str, to: Path) -> None:
     context = work / "context"
     context.mkdir()
     with tarfile.open(context / "root.tar", "w") as archive:
@@ -72,7 +73,7 @@ def build(root: Path, work: Path, tag: str, to: Path) -> None:
     buildah = ["buildah", f"--root={work}/storage", f"--runroot={work}/run", "--storage-driver=vfs"]
     # Only Docker's variant of the format has the health check, and every engine loads it.
     output(*buildah, "build", "--quiet", "--isolation=chroot", "--pull-never", "--format=docker", f"--tag={tag}",
-           f"--file={PACKAGING}/container/Containerfile.minimal", context)
+           f"--arch={ARCHITECTURES.get(machine, machine)}", f"--file={PACKAGING}/container/Containerfile.minimal", context)
     output(*buildah, "push", "--quiet", tag, f"docker-archive:{work}/image.tar:{tag}")
     output(*buildah, "rmi", tag)
     # Some engines cannot load a compressed file.

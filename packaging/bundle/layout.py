@@ -1,16 +1,27 @@
 """The bundle: a directory with Troupe and all its libraries, which runs from any path on any distribution."""
 
+import re
 import shutil
 import tarfile
 from pathlib import Path
 
-from system import System, output
+from system import Package, System, installed_package, output
 
 PACKAGING = Path(__file__).resolve().parents[1]
 SOURCE = PACKAGING.parent
 # OpenSSL loads the first for old key stores, and plug-ins from older systems need the others.
 LOADED_LATER = ["ossl-modules/legacy.so", "libdl.so.2", "libpthread.so.0", "librt.so.1"]
 HEADER_ONLY = ["CLI/CLI.hpp", "nlohmann/json.hpp"]
+CONSOLE_NOTICES = "actors/console-licenses.txt"
+
+
+def console_packages(build: Path) -> list[Package]:
+    """A cross build also embeds this machine's JavaScript libraries."""
+    notices = build / CONSOLE_NOTICES
+    names = re.findall(r"(?m)^==== (\S+)$", notices.read_text()) if notices.exists() else []
+    if not names:
+        raise SystemExit(f"{build} was built without the console: install the libraries that CMake reports as missing, and build again")
+    return [installed_package(Path("/"), name, {"(compiled in)"}) for name in names]
 
 
 def add_program(bundle: Path, executable: Path, build: Path, system: System) -> None:
@@ -26,7 +37,7 @@ def add_program(bundle: Path, executable: Path, build: Path, system: System) -> 
         system.record(system.root / "usr/include" / header, "(compiled in)")
     loader, = libraries.glob("ld-linux*")
     (libraries / "troupe").symlink_to(loader.name)
-    shutil.copy(build / "actors/console-licenses.txt", bundle / "licenses")
+    shutil.copy(build / CONSOLE_NOTICES, bundle / "licenses")
 
 
 def add_documents(bundle: Path, native_executable: Path) -> None:

@@ -1,8 +1,9 @@
-"""Copies files out of a Debian root, with the libraries that they need and the license notices of their packages."""
+"""Copies files out of a Debian root, with the libraries that they need, and records their packages."""
 
 import re
 import shutil
 import subprocess
+from dataclasses import dataclass
 from pathlib import Path
 
 
@@ -10,21 +11,43 @@ def output(*command: str | Path) -> str:
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
+@dataclass(order=True)
+class Package:
+    name: str
+    version: str
+    architecture: str
+    source: str
+    source_version: str
+    built_using: list[tuple[str, str]]  # The source packages that Debian has linked into it statically, with their versions.
+    notice: Path
+    files: set[str]
+
+
+def installed_package(root: Path, package: str, files: set[str]) -> Package:
+    fields = "${Package}\t${Version}\t${Architecture}\t${source:Package}\t${source:Version}\t${Built-Using} ${Static-Built-Using}"
+    row = output("dpkg-query", f"--admindir={root / 'var/lib/dpkg'}", "--show", f"--showformat={fields}", package)
+    name, version, architecture, source, source_version, static = row.split("\t")
+    built_using = sorted(set(re.findall(r"([^\s,]+) \(= (\S+)\)", static)))
+    return Package(name, version, architecture, source, source_version, built_using, root / "usr/share/doc" / name / "copyright", files)
+
+
 class System:
     def __init__(self, root: Path, machine: str) -> None:
         self.root = root.resolve()
         self.triplet = f"{machine}-linux-gnu"
-        self.database = self.root / "var/lib/dpkg"
         self.used: dict[str, set[str]] = {}
         # dpkg may list a file with or without /usr.
-        self.owners = {file.removeprefix("/usr"): listing.stem for listing in self.database.glob("info/*.list")
+        self.owners = {file.removeprefix("/usr"): listing.stem for listing in self.root.glob("var/lib/dpkg/info/*.list")
                        for file in listing.read_text(errors="replace").splitlines()}
 
+    def find(self, path: str) -> Path:
+        for prefix in self.root / "usr", self.root:
+            if (prefix / path).exists():
+                return prefix / path
+        raise SystemExit(f"{self.root} has neither usr/{path} nor {path}: install its package")
+
     def library(self, name: str) -> Path:
-        for directory in "usr/lib", "lib":
-            if (file := self.root / directory / self.triplet / name).exists():
-                return file
-        raise SystemExit(f"{name} is not among the libraries of {self.root}: install its package")
+        return self.find(f"lib/{self.triplet}/{name}")
 
     def record(self, file: Path, name: str) -> None:
         owner = self.owners.get(f"/{file.resolve().relative_to(self.root)}".removeprefix("/usr"))
@@ -44,14 +67,5 @@ class System:
         for name in re.findall(r"\(NEEDED\).*\[(.*)\]", output("readelf", "--dynamic", program)):
             self.copy(self.library(name), libraries / name, libraries)
 
-    def write_notices(self, to: Path) -> None:
-        # Debian's notices refer to these texts.
-        shutil.copytree("/usr/share/common-licenses", to / "licenses/common-licenses")
-        lines = ["Debian package\tversion\tsource package\tfiles"]
-        for package, files in sorted(self.used.items()):
-            name = package.partition(":")[0]
-            shutil.copy(self.root / "usr/share/doc" / name / "copyright", to / "licenses" / name)
-            columns = output("dpkg-query", f"--admindir={self.database}", "--show",
-                             "--showformat=${Package}\t${Version}\t${source:Package}=${source:Version}", package)
-            lines.append(f"{columns}\t{' '.join(sorted(files))}")
-        (to / "libraries.tsv").write_text("\n".join(lines) + "\n")
+    def packages(self) -> list[Package]:
+        return [installed_package(self.root, package, files) for package, files in self.used.items()]

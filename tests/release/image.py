@@ -20,11 +20,12 @@ SUPERUSER_FLAG = "-Dzookeeper.DigestAuthenticationProvider.superDigest=" + zoo_s
 
 
 class LoadedImage:
-    def __init__(self):
+    def __init__(self, *source):
+        """`source`: the arguments of `buildah pull`, for another image than the packed one."""
         storage = artifacts.scratch()
         self.buildah = ["buildah", f"--root={storage}/root", f"--runroot={storage}/run", "--storage-driver=vfs"]
-        archive = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar")
-        self.id = run(*self.buildah, "pull", "--quiet", f"docker-archive:{archive}").strip()
+        source = source or ["docker-archive:" + str(artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar"))]
+        self.id = run(*self.buildah, "pull", "--quiet", *source).strip()
         self.config = json.loads(run(*self.buildah, "inspect", "--type=image", self.id))["Docker"]["config"]
         self.files = pathlib.Path(run(*self.buildah, "mount", self.create()).strip())
 

@@ -1,0 +1,84 @@
+"""Describes the Debian packages that an artifact contains: as notices, as an SBOM, and as scanners of images expect them."""
+
+import json
+import platform
+import shutil
+import time
+import uuid
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+from system import Package
+
+SBOM = "sbom.cdx.json"
+
+
+def write_notices(packages: list[Package], bundle: Path) -> None:
+    # Debian's notices refer to these texts.
+    shutil.copytree("/usr/share/common-licenses", bundle / "licenses/common-licenses")
+    lines = ["Debian package\tversion\tsource package\tfiles"]
+    for package in packages:
+        shutil.copy(package.notice, bundle / "licenses" / package.name)
+        lines.append(f"{package.name}\t{package.version}\t{package.source}={package.source_version}\t{' '.join(sorted(package.files))}")
+    (bundle / "libraries.tsv").write_text("\n".join(lines) + "\n")
+
+
+def distribution() -> tuple[str, str]:
+    """A cross build takes its packages from this machine's release too. Debian testing has no number."""
+    release = platform.freedesktop_os_release()
+    return release["ID"], release.get("VERSION_ID") or release["VERSION_CODENAME"]
+
+
+def library(name: str, version: str, **qualifiers: str) -> dict[str, Any]:
+    vendor, release = distribution()
+    qualifiers["distro"] = f"{vendor}-{release}"
+    query = "&".join(f"{key}={quote(value)}" for key, value in sorted(qualifiers.items()))
+    purl = f"pkg:deb/{vendor}/{quote(name)}@{quote(version)}?{query}"
+    return {"type": "library", "bom-ref": purl, "supplier": {"name": vendor}, "name": name, "version": version, "purl": purl}
+
+
+def write_sbom(packages: list[Package], bundle: Path, name: str, version: str) -> None:
+    vendor, release = distribution()
+    components = {vendor: {"type": "operating-system", "bom-ref": vendor, "name": vendor, "version": release}}
+    contents: dict[str, list[str]] = {name: []}
+
+    def add(component: dict[str, Any], parent: str) -> None:
+        components[component["bom-ref"]] = component
+        contents.setdefault(parent, []).append(component["bom-ref"])
+
+    for package in packages:
+        # Debian's advisories name the source package.
+        component = library(package.name, package.version, arch=package.architecture, upstream=f"{package.source}@{package.source_version}")
+        component["externalReferences"] = [{"type": "license", "url": f"licenses/{package.name}"}]
+        add(component, name)
+        for source, source_version in package.built_using:
+            add(library(source, source_version, arch="source"), component["bom-ref"])
+    document = {
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.5",
+        "serialNumber": uuid.uuid4().urn,
+        "version": 1,
+        "metadata": {
+            "timestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
+            "component": {"type": "application", "bom-ref": name, "name": name, "version": version},
+        },
+        "components": list(components.values()),
+        "dependencies": [{"ref": parent, "dependsOn": children} for parent, children in contents.items()],
+    }
+    (bundle / SBOM).write_text(json.dumps(document, indent=2) + "\n")
+
+
+def write_package_database(packages: list[Package], root: Path) -> None:
+    """By default a scanner may ignore an SBOM inside an image. It reads status.d, the layout of images without a package manager."""
+    for name in "etc/os-release", "etc/debian_version":
+        shutil.copy(Path("/", name), root / name)
+    database = root / "var/lib/dpkg/status.d"
+    database.mkdir(parents=True)
+    for package in packages:
+        (database / package.name).write_text(
+            f"Package: {package.name}\nStatus: install ok installed\nArchitecture: {package.architecture}\n"
+            f"Source: {package.source} ({package.source_version})\nVersion: {package.version}\n")
+        documents = root / "usr/share/doc" / package.name
+        documents.mkdir(parents=True)
+        (documents / "copyright").symlink_to(f"../../../../opt/troupe/licenses/{package.name}")
