@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154
 
 artifacts=$PWD/build/release/packages
+image_packages=(bash busybox-static curl netcat-openbsd ca-certificates)
 
 # Sets preset, executable, package_release and parts.
 read_release_arguments() {
@@ -14,7 +15,8 @@ read_release_arguments() {
   for word in "$@"; do
     case "$command $word" in
       *" --plain") preset=release executable=build/troupe ;;
-      *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64" | "release embedded" | "release kubelet") parts+=("$word") ;;
+      *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64") parts+=("$word") ;;
+      "release embedded" | "release kubelet" | "release sbom" | "release publish") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
       *) refuse_argument "$word" ;;
@@ -35,7 +37,7 @@ install_for_parts() {
   local needed=("${build_packages[@]}" python3 "$@")
   ! has_part deb || needed+=(dpkg-dev file)
   ! has_part rpm || needed+=(rpm)
-  ! has_part image || needed+=(buildah busybox-static curl netcat-openbsd ca-certificates)
+  ! has_part image || needed+=(buildah "${image_packages[@]}")
   ! has_part arm64 || needed+=(g++-aarch64-linux-gnu)
   install_packages "${needed[@]}"
   ! has_part chart || require_from_conda helm helm kubernetes-helm
@@ -49,11 +51,12 @@ pack_arm64() {
   # The archive must get the security updates of its libraries.
   if [ -z "$(find $sysroot/complete -mtime -1 2> /dev/null)" ]; then
     rm -rf $sysroot build/arm64
-    packaging/bundle/arm64-sysroot $sysroot "${libraries[@]}"
+    packaging/bundle/arm64-sysroot $sysroot "${libraries[@]}" "${image_packages[@]}"
   fi
   build arm64 troupe
-  packaging/bundle/pack archive --build=build/arm64 --executable=build/arm64/troupe --to="$artifacts" \
-    --machine=aarch64 --sysroot=$sysroot --native="$executable"
+  local options=(--build=build/arm64 --executable=build/arm64/troupe --to="$artifacts" --machine=aarch64 --sysroot="$sysroot" --native="$executable")
+  packaging/bundle/pack archive "${options[@]}"
+  ! has_part image || packaging/bundle/pack image "${options[@]}"
 }
 
 pack_parts() {
@@ -66,7 +69,7 @@ pack_parts() {
   mkdir -p "$artifacts"
   local part
   for part in "${parts[@]}"; do
-    [[ $part != embedded && $part != kubelet ]] || continue
+    [[ $part != embedded && $part != kubelet && $part != sbom && $part != publish ]] || continue
     step "pack $part"
     case $part in
       deb)
@@ -94,13 +97,31 @@ package() {
   pack_parts
 }
 
+publish() {
+  case " $* " in
+    "  " | *" --help "* | *" -h "*) install_packages python3 ;;
+    *)
+      install_packages python3 buildah ca-certificates
+      require_from_conda helm helm kubernetes-helm
+      ;;
+  esac
+  packaging/publish "$@"
+}
+
+# Installing Debian's package would start a service.
+unpack_registry() {
+  [ ! -x build/registry/usr/bin/docker-registry ] || return 0
+  mkdir -p build/registry
+  (cd build/registry && apt-get download -q docker-registry && dpkg-deb --extract docker-registry_*.deb . && rm docker-registry_*.deb)
+}
+
 release() {
   read_release_arguments "$@"
   if [ "$(id -u)" != 0 ]; then
     echo "./dev release must run as root, because its tests make namespaces and scratch roots. ./dev package only packs." >&2
     exit 2
   fi
-  [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image chart embedded)
+  [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image chart sbom publish embedded)
   local tests skipped=() needed=(python3-kazoo python3-pure-sasl python3-yaml openssl iproute2 debootstrap busybox-static git)
   tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
   ! has_part deb || tests+='|^package/debian$'
@@ -108,16 +129,22 @@ release() {
   has_part deb || skipped=(-E '^package/debian$')
   ! has_part kubelet || tests+='|^release/real_kubelet$' needed+=(qemu-system-x86 mmdebstrap e2fsprogs)
   ! has_part kubelet || has_part chart || parts+=(chart)
+  ! has_part publish || has_part chart || parts+=(chart)
+  ! has_part sbom || has_part archive || parts+=(archive)
+  ! has_part sbom || has_part image || parts+=(image)
   ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
   ! has_part image || needed+=(zookeeper default-jdk-headless libcurator-recipes-java)
   ! has_part client || needed+=(clang libgtest-dev)
   ! has_part arm64 || needed+=(qemu-user)
   step "install"
   install_for_parts "${needed[@]}"
-  ! has_part chart || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client kubernetes-node etcd
+  [[ $tests != *chart* && $tests != *kubelet* ]] || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client kubernetes-node etcd
   ! has_part kubelet || [ -e build/guest/complete ] || tests/release/guest/make-root build/guest
   ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
   ! has_part archive || install_rclone
+  ! has_part sbom || require_from_conda syft syft syft
+  ! has_part publish || require_from_conda actionlint actionlint actionlint
+  ! has_part publish || unpack_registry
   pack_parts
   step "tests"
   build release troupe bank
