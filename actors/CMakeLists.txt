@@ -35,7 +35,8 @@ if(TARGET caf::core)
   troupe_add_folder(troupe_recipes STATIC actors/client/recipes EXCLUDE /logic/ PIC HEADERS client)
   target_link_libraries(troupe_recipes PUBLIC troupe_client troupe_recipe_logic)
 elseif(PROJECT_IS_TOP_LEVEL)
-  message(FATAL_ERROR "A node needs CAF 0.17. Install libcaf-dev.")
+  message(FATAL_ERROR "A node needs CAF 0.17, and no later version. Install Debian's libcaf-dev, or set CAF_INCLUDE_DIR and "
+                      "CAF_CORE_LIBRARY to a build of 0.17.")
 endif()
 
 # What plug-ins (actors/extension/plugin.hpp) are built against: headers, and Cap'n Proto. Of Troupe itself they link nothing:

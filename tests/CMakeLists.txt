@@ -128,6 +128,7 @@ troupe_python_test(structure structure/documents.py ${CMAKE_SOURCE_DIR})
 troupe_python_test(structure applications/application_results.py)
 troupe_python_test(structure structure/skip_report.py)
 troupe_python_test(structure structure/old_system.py)
+troupe_python_test(structure structure/library_search.py)
 troupe_python_test(structure structure/step_report.py)
 if(NOT TROUPE_SANITIZE)  # some tests do not exist with sanitizers
   troupe_python_test(structure structure/short_suite.py ${CMAKE_BINARY_DIR})

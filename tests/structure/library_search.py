@@ -1,0 +1,51 @@
+"""CMake copes with other versions of the console's libraries and of CAF than those of Debian 12."""
+
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+class LibrarySearch(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, name, text):
+        (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.dir / name).write_text(text)
+
+    def cmake(self, *arguments):
+        done = subprocess.run(["cmake", *arguments], cwd=self.dir, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        return done.stdout
+
+    def configure(self, script, *options):
+        self.write("CMakeLists.txt", f"cmake_minimum_required(VERSION 3.25)\nproject(search NONE)\n{script}\n")
+        return self.cmake("-GNinja", "-Bbuild", *options)
+
+    def test_the_console_is_left_out_until_its_last_library_is_found(self):
+        for folder in "doc", "javascript/codemirror", "javascript/chart.js":
+            (self.dir / folder).parent.mkdir(exist_ok=True)
+            (self.dir / folder).symlink_to("/usr/share/" + folder)
+        source = self.dir / "build/console_files.cpp"
+        printed = self.configure(f'include("{ROOT}/actors/http/console_files.cmake")', f"-DTROUPE_JS_DIR={self.dir}")
+        self.assertRegex(printed, "(?s)no web console.*nodejs/diff")
+        self.assertIn("no web console", source.read_text())
+        self.assertNotIn('"/console/', source.read_text())
+        self.write("nodejs/diff/dist/diff.js", "// the bundle")
+        self.assertNotIn("no web console", self.cmake("--build", "build"))
+        self.assertIn("// the bundle\nexport const { diffArrays }", source.read_text())
+
+    def test_only_caf_0_17_is_accepted(self):
+        script = f'include("{ROOT}/cmake/caf.cmake")\nif(TARGET caf::core)\nmessage("CAF is accepted")\nendif()'
+        for version in 1605, 1706, 1800, 11700:
+            self.write("caf/config.hpp", f"#define CAF_VERSION {version}\n")
+            printed = self.configure(script, f"-DCAF_INCLUDE_DIR={self.dir}", "-DCAF_CORE_LIBRARY=libcaf_core.so")
+            self.assertEqual("CAF is accepted" in printed, version == 1706, printed)
+            self.assertEqual("is not version 0.17" in printed, version != 1706, printed)
+
+
+if __name__ == "__main__":
+    unittest.main()
