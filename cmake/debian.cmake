@@ -3,7 +3,8 @@
 set(service_files COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES ${CMAKE_SOURCE_DIR}/packaging/node.conf DESTINATION /etc/troupe ${service_files})
 install(FILES ${CMAKE_SOURCE_DIR}/packaging/troupe.service DESTINATION lib/systemd/system ${service_files})
-install(PROGRAMS ${CMAKE_SOURCE_DIR}/packaging/container/entrypoint DESTINATION share/troupe/container ${service_files})
+install(PROGRAMS ${CMAKE_SOURCE_DIR}/packaging/container/entrypoint ${CMAKE_SOURCE_DIR}/packaging/container/troupe-pod
+        DESTINATION share/troupe/container ${service_files})
 # The pages that messages name, and what they lead to.
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/monitoring DESTINATION share/doc/troupe ${service_files})
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/troupe ${service_files})
