@@ -12,7 +12,7 @@
     libcurator-recipes-java)
   test_packages=("${short_test_packages[@]}" dpkg-dev spin python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
     chromium chromium-driver)
-  cores=$(nproc)
+  cores=$(nproc 2> /dev/null || echo 1)
 }
 
 # A new cloud machine runs apt by itself for some minutes. apt can wait only for the lock of dpkg, not for its own locks.
@@ -98,11 +98,31 @@ configure() {
 # Compilers run about a tenth faster in a virtual machine if their heap has huge pages.
 with_huge_pages() { GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1} "$@"; }
 
+# In KiB. /proc/meminfo does not show the limit of a container.
+available_memory() {
+  {
+    awk '$1 == "MemAvailable:" { print $2 }' /proc/meminfo
+    awk '/^[0-9]/ { printf "%.0f\n", $1 / 1024 }' /sys/fs/cgroup/memory.max 2> /dev/null || true
+  } | sort -n | sed -n 1p
+}
+
+# Ninja starts up to two compilers more than there are cores, which exhausts the memory of a virtual machine such as Docker Desktop's.
+limit_compilers_to_memory() {
+  [ -z "${CMAKE_BUILD_PARALLEL_LEVEL:-}" ] || return 0
+  local memory jobs compiler_kib=1500000
+  memory=$(available_memory)
+  jobs=$((memory < compiler_kib ? 1 : memory / compiler_kib))
+  [ "$jobs" -lt $((cores + 2)) ] || return 0
+  echo "With $((memory / 1024)) MiB of free memory, the build uses CMAKE_BUILD_PARALLEL_LEVEL=$jobs."
+  export CMAKE_BUILD_PARALLEL_LEVEL=$jobs
+}
+
 # build PRESET [TARGET...]. In CI it reports the errors of all files.
 build() {
   local preset=$1
   shift
   configure "$preset"
+  limit_compilers_to_memory
   with_huge_pages cmake --build --preset "$preset" ${1:+--target "$@"} ${CI:+-- -k 0}
 }
 
