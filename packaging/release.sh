@@ -5,12 +5,13 @@
 artifacts=$PWD/build/release/packages
 image_packages=(bash busybox-static curl netcat-openbsd ca-certificates)
 
-# Sets preset, executable, package_release and parts.
+# Sets preset, executable, package_release, parts and source_parts.
 read_release_arguments() {
   preset=optimized
   executable=build/optimized/troupe
   package_release=1
   parts=()
+  source_parts=()
   local word
   for word in "$@"; do
     case "$command $word" in
@@ -19,6 +20,7 @@ read_release_arguments() {
       "release embedded" | "release kubelet" | "release sbom" | "release publish") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
+      "release compose" | "release debian-12" | "release debian-13" | "release debian-testing") source_parts+=("$word") ;;
       *) refuse_argument "$word" ;;
     esac
   done
@@ -90,6 +92,19 @@ pack_parts() {
   du -h "$artifacts"/troupe*
 }
 
+# These parts use no artifact: each compiles the source in a new system, as a new user does.
+test_source_part() {
+  install_packages git mmdebstrap
+  if [ "$1" = compose ]; then
+    install_packages "${build_packages[@]}" python3-kazoo python3-yaml iproute2 buildah socat
+    build release troupe
+    TROUPE=$PWD/build/troupe /usr/bin/python3 -B tests/release/compose.py
+  else
+    rm -rf --one-file-system "build/$1"
+    tests/release/debian-root "${1#debian-}" "build/$1"
+  fi
+}
+
 package() {
   read_release_arguments "$@"
   [ ${#parts[@]} != 0 ] || parts=(deb)
@@ -121,6 +136,11 @@ release() {
     echo "./dev release must run as root, because its tests make namespaces and scratch roots. ./dev package only packs." >&2
     exit 2
   fi
+  local part
+  for part in "${source_parts[@]}"; do
+    independent_step "$part" test_source_part "$part"
+  done
+  [ ${#source_parts[@]} = 0 ] || [ ${#parts[@]} != 0 ] || return 0
   [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image chart sbom publish embedded)
   local tests skipped=() needed=(python3-kazoo python3-pure-sasl python3-yaml openssl iproute2 debootstrap busybox-static git)
   tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
