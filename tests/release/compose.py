@@ -90,6 +90,7 @@ class Compose(unittest.TestCase):
             ensemble.wait_for_all()
             self.assertIn("kept", run(*self.inside["zoo1"], "troupe", "cli", command))
             self.assertIn("zoo3", run(*self.inside["zoo1"], "troupe", "status"))
+            run(*self.inside["zoo1"], "troupe", "why", "--as-started=/var/lib/troupe")
             for node in ensemble.nodes:
                 console = f"http://localhost:{3680 + node}"
                 self.assertIn("console.js", fetch(console))
