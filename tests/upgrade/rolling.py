@@ -154,7 +154,7 @@ class Rollback(harness.EnsembleTest):
         file = self.ensemble.path(node, "node.conf")
         return Runbook("upgrade.md", heading, self.ensemble.directory, {
             "/etc/troupe/node.conf": file, "zoo1:2181,zoo2:2182,zoo3:2183": self.ensemble.connect, "=ID": "=%d" % node,
-            "= 8": "= %d" % self.former_level})
+            "= 7": "= %d" % self.former_level})
 
     def leader_last(self):
         return self.ensemble.followers() + [self.ensemble.wait_for_leader()]
