@@ -89,6 +89,12 @@ const durable_image& disk::durable() const {
         if (block.empty()) break;
         out.position_ = 0;
       }
+      // Earlier calls have read the blocks before this one. If it has overwritten the oldest, a start finds none of them.
+      if (out.sequence_ > covered && out.position_ <= start && start < out.position_ + block.size()) {
+        out.id_ = 0;
+        out.journal_.clear();
+        break;
+      }
       for (auto at = journal::header_bytes; at < block.size();) {
         auto size = number_at<std::uint32_t>(block, at + 8);
         auto payload = std::string_view(block).substr(at + journal::record_header_bytes, size);
