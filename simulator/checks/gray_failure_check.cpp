@@ -71,6 +71,29 @@ void gray_failure_check::break_ensemble() {
   pass(world_.set.sync_timeout_ms);
 }
 
+/// The former leader is then the best candidate, and cannot win. The others need the vote of its only peer.
+void gray_failure_check::leave_leader_one_peer() {
+  const auto leader = nodes_.leader();
+  auto others = running_members();
+  std::erase_if(others, [&](node_id id) { return id == leader || !nodes_.membership().votes(id); });
+  chance_.shuffle(others);
+  std::vector<node_id> majority;
+  for (const auto id : others) {
+    if (nodes_.membership().quorum(majority)) {
+      stop(id);
+      continue;
+    }
+    if (!majority.empty()) nodes_.links().cut(leader, id);
+    majority.push_back(id);
+  }
+  world_.trace([&] { return "---- " + status::node_text(leader) + " reaches only one other voter"; });
+  world_.count("leader left with one peer");
+  // A leader that steps down closes its connections. A complete majority would elect another before they are back.
+  stop(majority.back());
+  pass(world_.set.sync_timeout_ms + world_.set.link_timeout_ms);
+  start(majority.back());
+}
+
 void gray_failure_check::check_findings() {
   const auto running = running_members();
   const auto leader = nodes_.leader();
@@ -151,7 +174,10 @@ void gray_failure_check::run() {
   if (std::ranges::any_of(nodes_.ids(), is_unfit)) return;
   if (!wait_until_healthy() || running_members().size() < 3) return;
   if (chance_.one_in(8)) return check_stalled_checkpoint();
-  break_ensemble();
+  if (nodes_.membership().voters() > 3 && world_.chance_of("one peer").one_in(4))
+    leave_leader_one_peer();
+  else
+    break_ensemble();
   if (has_connected_majority(0) && !commits_a_write())
     world_.breach("connected_majority_serves", "a fully connected majority commits no write");
   let_status_settle();

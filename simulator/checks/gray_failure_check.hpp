@@ -27,6 +27,7 @@ class gray_failure_check : last_phase {
   node_id any_member();
 
   void break_ensemble();
+  void leave_leader_one_peer();
   void check_findings();
   void check_survey();
   void check_safe_to_stop();
