@@ -15,7 +15,7 @@ public class JavaClient {
         });
         if (!arguments[1].equals("driver")) {
             lock();
-            client.create("/holder", arguments[1].getBytes(), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+            announce(arguments[1]);
             Thread.currentThread().join();
         }
         watch();
@@ -40,6 +40,22 @@ public class JavaClient {
                 changes.acquire();
             } catch (KeeperException.ConnectionLossException error) {
                 error.printStackTrace();
+            }
+        }
+    }
+
+    static void announce(String name) throws Exception {
+        while (true) {
+            try {
+                client.create("/holder", name.getBytes(), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+                return;
+            } catch (KeeperException.ConnectionLossException error) {
+                error.printStackTrace();
+            } catch (KeeperException.NodeExistsException error) {
+                if (client.exists("/holder", false).getEphemeralOwner() == client.getSessionId()) {
+                    return;
+                }
+                throw error;
             }
         }
     }

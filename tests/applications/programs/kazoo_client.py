@@ -5,6 +5,7 @@ import sys
 import threading
 
 from kazoo.client import KazooClient, KazooState
+from kazoo.exceptions import NodeExistsError
 
 connect, name = sys.argv[1:3]
 client = KazooClient(connect, timeout=20, connection_retry={"max_tries": -1, "max_delay": 1}, command_retry={"max_tries": -1, "max_delay": 1})
@@ -15,6 +16,13 @@ reported = set()
 def exit_if_expired(state):
     if state == KazooState.LOST:
         os._exit(3)
+
+
+def announce():
+    try:
+        client.create("/holder", name.encode(), ephemeral=True)
+    except NodeExistsError:
+        assert client.get("/holder")[1].ephemeralOwner == client.client_id[0], "two processes hold the lock"
 
 
 def report(children):
@@ -50,7 +58,7 @@ client.add_listener(exit_if_expired)
 client.start(60)
 if name != "driver":
     client.Lock("/lock").acquire()
-    client.create("/holder", name.encode(), ephemeral=True)
+    client.retry(announce)
     threading.Event().wait()
 client.ChildrenWatch("/work", report)
 for line in sys.stdin:

@@ -2,7 +2,7 @@
 
 The program "driver" creates a child of /work for each `write`, and replies when its child watch has reported that child. `burst N` sends
 N reads of /slow at once. Under any other name the program takes the lock /lock, and then creates the ephemeral znode /holder. A program
-exits if its session expires, or if /holder exists, which means that two processes hold the lock.
+exits if its session expires, or if another session owns /holder, which means that two processes hold the lock.
 """
 
 import events

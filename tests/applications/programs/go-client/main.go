@@ -27,6 +27,21 @@ func must(err error) {
 	}
 }
 
+func announce(name string) error {
+	_, err := client.Create("/holder", []byte(name), zk.FlagEphemeral, open)
+	switch err {
+	case zk.ErrConnectionClosed, zk.ErrNoServer:
+		log.Print(err)
+		return announce(name)
+	case zk.ErrNodeExists:
+		_, stat, readErr := client.Get("/holder")
+		if readErr == nil && stat.EphemeralOwner == client.SessionID() {
+			return nil
+		}
+	}
+	return err
+}
+
 func report(child string) chan struct{} {
 	channel, _ := reported.LoadOrStore(child, make(chan struct{}, 1))
 	return channel.(chan struct{})
@@ -103,8 +118,7 @@ func main() {
 	must(err)
 	if name := os.Args[2]; name != "driver" {
 		must(zk.NewLock(client, "/lock", open).Lock())
-		_, err = client.Create("/holder", []byte(name), zk.FlagEphemeral, open)
-		must(err)
+		must(announce(name))
 		select {}
 	}
 	go watch()

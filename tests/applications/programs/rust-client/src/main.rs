@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
-use zookeeper_client::{Acls, Client, CreateMode, LockPrefix};
+use zookeeper_client::{Acls, Client, CreateMode, Error, LockPrefix};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -14,6 +14,18 @@ async fn exit_with_session(client: Client) {
         eprintln!("the session is {state}");
         if state.is_terminated() {
             std::process::exit(3);
+        }
+    }
+}
+
+async fn announce(client: &Client, name: &str) -> Result<()> {
+    loop {
+        match client.create("/holder", name.as_bytes(), &CreateMode::Ephemeral.with_acls(Acls::anyone_all())).await {
+            Ok(_) => return Ok(()),
+            // The crate reports an error of its socket as a custom one.
+            Err(error @ (Error::ConnectionLoss | Error::Custom(_))) => eprintln!("{error}"),
+            Err(Error::NodeExists) if client.get_data("/holder").await?.1.ephemeral_owner == client.session_id().0 => return Ok(()),
+            Err(error) => return Err(error.into()),
         }
     }
 }
@@ -56,7 +68,7 @@ async fn main() -> Result<()> {
     tokio::spawn(exit_with_session(client.clone()));
     if arguments[2] != "driver" {
         let _lock = client.lock(LockPrefix::new_curator("/lock", "lock-")?, b"", Acls::anyone_all()).await?;
-        client.create("/holder", arguments[2].as_bytes(), &CreateMode::Ephemeral.with_acls(Acls::anyone_all())).await?;
+        announce(&client, &arguments[2]).await?;
         std::future::pending::<()>().await;
     }
     let (report, reported) = watch::channel(Vec::new());
