@@ -39,6 +39,10 @@ class ClientLibrary(Application):
         self.holder = holder
         return super().read()
 
+    def is_redundant(self) -> bool:
+        with superuser(self.servers.connect) as client:
+            return len(client.get_children("/lock")) == 2
+
     def check_while_refused(self) -> None:
         """A read gets through on the connection on which the driver's write waits."""
         self.driver.ask("read")

@@ -38,6 +38,11 @@ class Scenario(Application):
         self.start_relays(RELAY_PORTS)
         self.spawn_driver(self.command("driver", 7000))
 
+    def is_redundant(self) -> bool:
+        """The registry can still list a killed relay, so the sessions of the running processes count."""
+        self.sessions.update()
+        return set(self.sessions.followed.values()) == set(self.names_by_pid())
+
     def own_events(self, server: str) -> dict[str, Callable]:
         return {"replaced-providers": self.replace_providers}
 

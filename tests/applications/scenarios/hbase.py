@@ -2,6 +2,7 @@
 
 import packages
 from application import SESSION_TIMEOUT_MS, Application, hadoop_xml
+from servers import superuser
 
 ROLES = {"master": ("master.HMaster", (6001, 6002)), "regionserver": ("regionserver.HRegionServer", (6011, 6012))}
 
@@ -26,6 +27,10 @@ class Scenario(Application):
                 self.spawn(f"{role}-{port}", self.java(f"-Dport={port}", "org.apache.hadoop.hbase." + main, "start", heap_mib=400))
         self.spawn_driver(self.java("-Dport=0", "HBaseDriver"))
         self.wait_for(lambda: self.driver.ask("create"), "the table exists")
+
+    def is_redundant(self) -> bool:
+        with superuser(self.servers.connect) as client:
+            return len(client.get_children("/hbase/backup-masters")) == 1 and len(client.get_children("/hbase/rs")) == 2
 
     def own_events(self, server):
         return {"killed-regionserver": lambda _, work: self.replace(work, self.driver.ask("holder"))}

@@ -1,6 +1,7 @@
 """Two NameNodes with shared edits, and their failover controllers. The controller is what fails over, because it has the session."""
 
 import shutil
+import socket
 
 import harness
 import packages
@@ -42,6 +43,12 @@ class Scenario(Application):
         for port in PORTS:
             self.spawn(f"controller-{port}", self.hadoop(port, CONTROLLER))
         self.spawn_driver(self.hadoop(8021, "HdfsDriver"))
+
+    def is_redundant(self) -> bool:
+        """A controller opens its port once it has a session."""
+        for port in PORTS:
+            socket.create_connection(("127.0.0.1", port + 200)).close()
+        return True
 
     def own_events(self, server):
         return {"killed-namenode": self.kill_namenode}

@@ -1,5 +1,7 @@
 """Two ResourceManagers with automatic failover, which store their applications in znodes and fence each other by ACLs."""
 
+import socket
+
 import packages
 from application import SESSION_TIMEOUT_MS, Application, hadoop_xml
 
@@ -29,3 +31,9 @@ class Scenario(Application):
         for name in MANAGERS:
             self.spawn(name, self.java(f"-Dmanager={name}", PACKAGE + ".ResourceManager"))
         self.spawn_driver(self.java("-Dmanager=manager-1", "YarnDriver"))
+
+    def is_redundant(self) -> bool:
+        """A manager opens its admin port once it has a session."""
+        for first in MANAGERS.values():
+            socket.create_connection(("127.0.0.1", first + ADDRESSES.index("admin.address"))).close()
+        return True
