@@ -149,7 +149,8 @@ def _redirect(zookeeper, troupe):
     """As a load balancer would, sends the application's new connections to Troupe."""
     rules = "".join(f"meta skgid {GROUP} tcp dport {zookeeper.address(node)[1]} dnat to {troupe.host(node)}\n" for node in zookeeper.nodes)
     subprocess.run(["nft", "-f", "-"], text=True, check=True,
-                   input="table ip migration {\nchain output {\ntype nat hook output priority -100;\n%s}\n}\n" % rules)
+                   input="add table ip migration\nflush table ip migration\n"
+                         "table ip migration {\nchain output {\ntype nat hook output priority -100;\n%s}\n}\n" % rules)
 
 
 def live_migration(application, work):
@@ -184,7 +185,10 @@ def way_back(application, work):
     for node in zookeeper.nodes:
         shutil.rmtree(zookeeper.data(node) / "version-2")
         shutil.copytree(export / "version-2", zookeeper.data(node) / "version-2")
-    subprocess.run(["nft", "delete", "table", "ip", "migration"], check=True)
+    zookeeper.start()
+    zookeeper.wait_for_leader()
+    # Deleting the rules would also cut the established connections, which the nodes must hold and then release.
+    subprocess.run(["nft", "insert rule ip migration output accept"], check=True)
     zookeeper.up()
     troupe.migrate("back")
     application.servers = zookeeper
