@@ -5,7 +5,7 @@ import tempfile
 import unittest
 
 from rig import results
-from rig.results import CONTROL, FAILED, MIGRATION, RESTARTED, SESSION_LOST, SURVIVED, TROUPE, UNAFFECTED, Attempt, Run
+from rig.results import CONTROL, FAILED, MIGRATION, RESTARTED, SESSION_LOST, SURVIVED, TROUPE, UNAFFECTED, WORK_LOST, Attempt, Run
 
 GOOD, BAD = {"full-disks": SURVIVED}, {"full-disks": FAILED}
 
@@ -78,6 +78,15 @@ class Results(unittest.TestCase):
                 with self.subTest(ours=ours, theirs=theirs):
                     failed = self.command({"full-disks": theirs}, {"full-memory": ours}, settings=(ours, theirs))
                     self.assertEqual(failed, [] if (ours, theirs) in excused else [TROUPE])
+
+    def test_only_the_last_attempt_of_the_control_is_an_excuse(self):
+        self.command({"full-disks": SESSION_LOST, "own-failover": FAILED}, {"full-disks": SESSION_LOST})
+        self.assertEqual(self.command(), [TROUPE])
+
+    def test_only_a_control_is_retried_after_lost_work(self):
+        self.command({"full-disks": WORK_LOST}, {"full-disks": WORK_LOST})
+        self.assertEqual(self.command(), [TROUPE])
+        self.assertEqual(self.performed, [CONTROL])
 
     def test_harm_in_another_event_of_the_control_is_not_an_excuse(self):
         self.assertEqual(self.command({"full-disks": SESSION_LOST}, {"killed-leader": SESSION_LOST}), [TROUPE])

@@ -30,9 +30,9 @@ import sabotage  # noqa: E402
 import servers  # noqa: E402
 import suites  # noqa: E402
 from application import DEADLINE_S, Application  # noqa: E402
-from results import CONTROL, FAILED, MIGRATION, SESSION_LOST, SURVIVED, TROUPE, Attempt, Run  # noqa: E402
+from results import CONTROL, FAILED, MIGRATION, SESSION_LOST, SURVIVED, TROUPE, WORK_LOST, Attempt, Run  # noqa: E402
 from sessions import Sessions  # noqa: E402
-from work import Work  # noqa: E402
+from work import LostWork, Work  # noqa: E402
 
 SERVERS = {CONTROL: servers.ZooKeeper, TROUPE: servers.Troupe, MIGRATION: servers.ZooKeeper}  # on which a run starts
 NAMES = [*sorted(file.stem for file in (HERE / "scenarios").glob("*.py")), *suites.SUITES]
@@ -104,7 +104,7 @@ def run_scenario(application: Application, name: str, server: str, options: argp
                                             "CPU s": f"{cpu_s:.1f}", "MiB": memory_mib})
         except Exception as error:  # The outcomes of the earlier events must be kept, whatever has failed.
             (logs / "rig.log").write_text(traceback.format_exc())
-            report(event, FAILED, str(error)[-500:] or repr(error))
+            report(event, WORK_LOST if isinstance(error, LostWork) else FAILED, str(error)[-500:] or repr(error))
     return attempt
 
 

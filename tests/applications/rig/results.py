@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 
 CONTROL, TROUPE, MIGRATION = "zookeeper", "troupe", "migration"
 SURVIVED, UNAFFECTED, SESSION_LOST, RESTARTED, FAILED = "yes", "no write refused", "session lost", "after a restart", "FAILED"
+WORK_LOST = "WORK LOST"
 PASSED, CONTROL_FAILED = "passed", "control failed"
 # For each event that the control lacks, its event that does the same to a client.
 COMPARABLE = {"full-memory": "full-disks", "live-migration": "rolling-restart", "way-back": "rolling-restart"}
@@ -53,20 +54,28 @@ class Run:
 
     def verdict(self, attempt: Attempt) -> str:
         if self.server == CONTROL:
-            return CONTROL_FAILED if FAILED in attempt.outcomes.values() else PASSED
+            return CONTROL_FAILED if {FAILED, WORK_LOST} & set(attempt.outcomes.values()) else PASSED
         return PASSED if all(self._is_acceptable(*entry) for entry in attempt.outcomes.items()) else FAILED
 
     def _is_acceptable(self, event: str, outcome: str) -> bool:
-        controls = self._control.attempts if self._control else []
+        controls = self._control.attempts[-1:] if self._control else []
         on_zookeeper = {one.outcomes.get(COMPARABLE.get(event, event)) for one in controls}
         return outcome == SURVIVED or not on_zookeeper.isdisjoint(EXCUSED_BY.get(outcome, ()))
 
     def has_passed(self) -> bool:
         return bool(self.attempts) and self.verdict(self.attempts[-1]) == PASSED
 
+    def is_final(self) -> bool:
+        """No retry may turn lost work into a pass."""
+        has_lost_work = any(WORK_LOST in attempt.outcomes.values() for attempt in self.attempts)
+        return self.has_passed() or (has_lost_work and self.server != CONTROL)
+
+    def lacks_control(self) -> bool:
+        return self._control is not None and not self._control.attempts
+
 
 def complete(runs: list[Run], perform: Callable[[Run, pathlib.Path], Attempt], jobs: int) -> None:
-    """Makes one attempt of each run that has not passed. `perform` gets an empty folder for the logs."""
+    """Makes one attempt of each run whose result is not final. `perform` gets an empty folder for the logs."""
     def make_attempt(run: Run) -> None:
         logs = run.logs(len(run.attempts) + 1)
         shutil.rmtree(logs, ignore_errors=True)
@@ -80,7 +89,7 @@ def complete(runs: list[Run], perform: Callable[[Run, pathlib.Path], Attempt], j
         run.record(attempt)
 
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        list(pool.map(make_attempt, [run for run in runs if not run.has_passed()]))
+        list(pool.map(make_attempt, [run for run in runs if not run.is_final()]))
 
 
 def _row(run: Run, number: int, attempt: Attempt) -> dict[str, object]:
@@ -99,9 +108,11 @@ def table(runs: list[Run]) -> list[str]:
     widths = [max(map(len, column)) for column in zip(*cells)]
     lines = ["  ".join(map(str.ljust, line, widths)).rstrip() for line in cells]
     for run, number, attempt in attempts:
-        if run.verdict(attempt) != PASSED:
+        if run.verdict(attempt) != PASSED or attempt.reasons:
             lines += [f"{run.name} on {run.server}, attempt {number}: the logs are in {run.logs(number)}"]
             lines += ["    " + reason for reason in attempt.reasons]
+            if run.lacks_control() and EXCUSED_BY.keys() & attempt.outcomes.values():
+                lines += ["    There is no control to compare with; run the scenario without --server."]
     return lines
 
 

@@ -9,6 +9,10 @@ from application import Failure
 PAUSE_S = 3
 
 
+class LostWork(Failure):
+    """The application's last answer lacked work that it had acknowledged."""
+
+
 class Work:
     def __init__(self, application):
         self.acknowledged = []
@@ -50,13 +54,20 @@ class Work:
 
         self._application.wait_for(has_progressed, "the application works")
         expected = set(self.acknowledged)
+        missing = set()
 
         def has_all():
+            nonlocal missing
             missing = expected - set(self._application.read())
             assert not missing, f"the application lacks {sorted(missing)}"
             return True
 
-        self._application.wait_for(has_all, "the application has all acknowledged work")
+        try:
+            self._application.wait_for(has_all, "the application has all acknowledged work")
+        except Failure as failure:
+            if missing:
+                raise LostWork(str(failure)) from None
+            raise
 
     def resumes(self):
         try:
