@@ -109,8 +109,16 @@ def run_scenario(application: Application, name: str, server: str, options: argp
 
 
 def perform(run: Run, logs: pathlib.Path, options: argparse.Namespace) -> Attempt:
+    def check_inputs() -> None:
+        current = [suite_run(run.name, options)] if run.name in suites.SUITES else scenario_runs(run.name, options)
+        if run.inputs not in (one.inputs for one in current):
+            raise RuntimeError("the executable or a file of the test has changed since the command began; run the command again")
+
+    check_inputs()
     if run.name in suites.SUITES:
-        return suites.Suite(run.name, logs).run(options.classes)
+        with INSTALLING:
+            suite = suites.Suite(run.name, logs, check_inputs)
+        return suite.run(options.classes)
     application = load(run.name)
     with INSTALLING:
         application.install()
@@ -118,7 +126,9 @@ def perform(run: Run, logs: pathlib.Path, options: argparse.Namespace) -> Attemp
             servers.zookeeper_classpath()
     # Each run has a process of its own, because it cannot leave its namespaces.
     with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
-        return process.submit(run_scenario, application, run.name, run.server, options, logs).result()
+        attempt = process.submit(run_scenario, application, run.name, run.server, options, logs).result()
+    check_inputs()
+    return attempt
 
 
 def sources(kind: type) -> list[pathlib.Path]:
@@ -130,6 +140,7 @@ def sources(kind: type) -> list[pathlib.Path]:
             files.update(filter(pathlib.Path.is_file, [program, *program.rglob("*")]))
     rig = (file for file in HERE.glob("rig/*.py") if file.stem not in ("suites", "client_library"))  # These two count only as bases.
     files.update(rig, HERE.parent.glob("support/*.py"), [HERE / "run.py", HERE.parent / "migration/mirror_nodes.py"])
+    files.add(HERE.parent / "ensemble/raw_client.py")
     return sorted(files)
 
 

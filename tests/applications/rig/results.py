@@ -38,6 +38,7 @@ class Run:
     def __init__(self, root: pathlib.Path, name: str, server: str, inputs: str, control: "Run | None" = None) -> None:
         self.name = name
         self.server = server
+        self.inputs = inputs
         self._control = control
         self._file = root / f"{name}-{server}-{inputs}" / "attempts.json"
         self.attempts = [Attempt(**one) for one in json.loads(self._file.read_text())] if self._file.exists() else []

@@ -81,7 +81,8 @@ def _unlisted_differences(verdicts: dict[str, str]) -> list[str]:
 
 
 class Suite:
-    def __init__(self, name, logs):
+    def __init__(self, name, logs, check_inputs):
+        self.check_inputs = check_inputs
         self.name = name
         self.classpath, self.classes = SUITES[name]()
         self.logs = logs
@@ -126,6 +127,7 @@ class Suite:
         if kept.exists():
             return json.loads(kept.read_text())
         verdicts = self.run_class(name)
+        self.check_inputs()
         if PASSED in verdicts.values() and not _unlisted_differences(verdicts):
             kept.write_text(json.dumps(verdicts))
         return verdicts
