@@ -24,9 +24,10 @@ from results import FAILED, SURVIVED, Attempt
 JUNIT = ("org.junit.jupiter:junit-jupiter:5.14.2", "org.junit.platform:junit-platform-launcher:1.14.2")
 SHIM = ("shim/RunTests.java", "shim/ExternalServer.java")
 CURATOR_VERSION = "5.9.0"
-CURATOR_ABSTRACT_CLASSES = (".TestEventOrdering", ".TestInterProcessMutexBase")
+CURATOR_CLASSES_WITHOUT_TESTS = (".TestEventOrdering", ".TestInterProcessMutexBase", ".TestCleanState", ".TestQueueItem")
 CLASSES_AT_ONCE = 4  # The tests mostly wait.
 CLASS_DEADLINE_S = 1800
+MAX_FAILURES_ON_BOTH = 12  # Up to 9 tests of a suite always fail through the shim, and a busy machine adds a few.
 PASSED, REPEATED, FAILS_ON_BOTH, DIFFERS = "passed", "passed when repeated", "fail on both", "differ"
 # The subclasses of ClientBase that test a client against one server, and do not reach into the server's classes.
 ZOOKEEPER_CLASSES = """GetAllChildrenNumberTest GetEphemeralsTest RemoveWatchesCmdTest SaslAuthTest ZKUtilTest ZooKeeperTest
@@ -46,7 +47,7 @@ def _curator():
                                "com.fasterxml.jackson.dataformat:jackson-dataformat-yaml:2.18.1", "org.slf4j:slf4j-reload4j:1.7.36")
     files = (file for jar in libraries.split(":") if jar.endswith("-tests.jar") for file in zipfile.ZipFile(jar).namelist())
     classes = [file.removesuffix(".class").replace("/", ".") for file in files if re.search(r"/(Test\w+|\w+Tests?)\.class$", file)]
-    classes = [name for name in classes if not name.endswith(CURATOR_ABSTRACT_CLASSES)]
+    classes = [name for name in classes if not name.endswith(CURATOR_CLASSES_WITHOUT_TESTS)]
     return packages.javac(libraries, *SHIM, "shim/ZooKeeperServerEmbeddedAdapter.java"), sorted(classes)
 
 
@@ -112,7 +113,8 @@ class Suite:
             different = failed.keys() - on_both.keys()
             for _ in range(2):
                 if unlisted := {test for test in different if not _is_listed(test)}:
-                    different = (different - unlisted) | _failures(self.run_tests("troupe", sorted(unlisted))).keys()
+                    repeated = self.run_tests("troupe", sorted(unlisted))
+                    different -= repeated.keys() - _failures(repeated).keys()
         except subprocess.CalledProcessError as error:
             results = different = failed = {whole: f"the JVM has ended with code {error.returncode}"}
             on_both = {}
@@ -128,17 +130,24 @@ class Suite:
             return json.loads(kept.read_text())
         verdicts = self.run_class(name)
         self.check_inputs()
-        if PASSED in verdicts.values() and not _unlisted_differences(verdicts):
+        if verdicts and FAILS_ON_BOTH not in verdicts.values() and not _unlisted_differences(verdicts):
             kept.write_text(json.dumps(verdicts))
         return verdicts
 
     def run(self, pattern):
+        names = list(filter(re.compile(pattern).search, self.classes))
         with concurrent.futures.ThreadPoolExecutor(CLASSES_AT_ONCE) as pool:
-            classes = pool.map(self.complete_class, filter(re.compile(pattern).search, self.classes))
-            verdicts = {test: verdict for one in classes for test, verdict in one.items()}
+            classes = list(pool.map(self.complete_class, names))
+        verdicts = {test: verdict for one in classes for test, verdict in one.items()}
         counts = collections.Counter(verdicts.values())
         reasons = [f"{test} fails only on Troupe, and differences.txt does not list it" for test in _unlisted_differences(verdicts)]
+        reasons += [f"no test of {name} has run" for name, tests in zip(names, classes) if not any("." in _short_name(test) for test in tests)]
+        if counts[FAILS_ON_BOTH] > MAX_FAILURES_ON_BOTH:
+            reasons.append(f"more than {MAX_FAILURES_ON_BOTH} tests fail on both servers; check the shim and the machine's load")
         if not counts[PASSED]:
             reasons.append("no test has passed")
-        return Attempt({"as listed": FAILED if reasons else SURVIVED}, reasons=reasons,
+        notes = {f"{_short_name(test)} fails on both servers" for test, verdict in verdicts.items() if verdict == FAILS_ON_BOTH}
+        notes |= {f"{_short_name(test)} has passed, although differences.txt lists it"
+                  for test, verdict in verdicts.items() if verdict == PASSED and _is_listed(test)}
+        return Attempt({"as listed": FAILED if reasons else SURVIVED}, reasons=reasons + sorted(notes),
                        figures={verdict: counts[verdict] for verdict in (PASSED, REPEATED, FAILS_ON_BOTH, DIFFERS)})
