@@ -179,8 +179,14 @@ def main():
     if not os.path.isfile(harness.EXECUTABLE):
         parser.error(f"TROUPE={harness.EXECUTABLE} is not a file; set it to Troupe's executable")
     names = dict.fromkeys(options.names or NAMES)
+    if options.jobs < 1:
+        parser.error("--jobs needs a number from 1")
+    if options.sabotage and (options.server == CONTROL or names.keys() & suites.SUITES):
+        parser.error("--sabotage applies neither to controls nor to test suites; name a scenario")
+    if options.sabotage == "lost-znodes" and (unfit := [name for name in names if not load(name).work_znodes]):
+        parser.error(f"the work of {', '.join(unfit)} is not stored in znodes; choose another sabotage")
     scenarios = [run for name in names if name not in suites.SUITES for run in scenario_runs(name, options)]
-    tests = [suite_run(name, options) for name in names if name in suites.SUITES]
+    tests = [suite_run(name, options) for name in names if name in suites.SUITES and options.server in (None, TROUPE)]
     planned = {event for run in scenarios for event in events.plan(load(run.name), run.server, options.events)}
     if unknown := set(options.events or ()) - planned:
         parser.error(f"none of these runs has the event {', '.join(sorted(unknown))}; see tests/applications/README.md")
@@ -189,6 +195,10 @@ def main():
     for runs, jobs in ((scenarios, options.jobs), (tests, 1)):
         results.complete(runs, lambda run, logs: perform(run, logs, options), jobs)
     print(*results.table(scenarios), *results.table(tests), results.summary(scenarios + tests), sep="\n")
+    if options.sabotage:
+        for run in scenarios:
+            if run.server != CONTROL and run.has_passed():
+                print(f"{run.name} on {run.server} has NOT noticed the sabotage")
     sys.exit(1 if results.failures(scenarios + tests) else 0)
 
 
