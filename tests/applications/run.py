@@ -192,8 +192,8 @@ def main():
         parser.error(f"none of these runs has the event {', '.join(sorted(unknown))}; see tests/applications/README.md")
     if not scenarios + tests:
         parser.error(f"these scenarios have no run for --server {options.server}")
-    for runs, jobs in ((scenarios, options.jobs), (tests, 1)):
-        results.complete(runs, lambda run, logs: perform(run, logs, options), jobs)
+    # The first scenarios need little CPU, so the long suite runs beside them. The other suite fills the end.
+    results.complete(tests[:1] + scenarios + tests[1:], lambda run, logs: perform(run, logs, options), options.jobs)
     print(*results.table(scenarios), *results.table(tests), results.summary(scenarios + tests), sep="\n")
     if options.sabotage:
         for run in scenarios:

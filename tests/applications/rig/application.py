@@ -24,7 +24,7 @@ SESSION_TIMEOUT_MS = 20_000
 # For one step of an application, on a machine that is busy with other things.
 DEADLINE_S = int(os.environ.get("APPS_DEADLINE_S", 240))
 # Servers usually have their own machines, so an application that starts must not take the CPU from them.
-NICE = ["nice", "-n", "5"]
+NICE = ["nice", "-n", "3"]
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true",
         "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dlog4j2.level=INFO",
         "-XX:MetaspaceSize=256m", "-XX:+UseTransparentHugePages",
