@@ -12,11 +12,12 @@ namespace {
 
 constexpr std::size_t most_subscriptions = 3, most_reads = 4;
 constexpr std::int64_t no_deadline = -1;
+constexpr std::int64_t least_subscriber_timeout_ms = 500;
 
 protocol::machine_options options_for(const world& w, random_stream& chance, std::size_t nodes) {
   protocol::machine_options o;
   o.nodes = nodes, o.deadline_ms = no_deadline;
-  o.timeout_ms = static_cast<std::int32_t>(chance.between(500, w.set.max_session_timeout_ms));
+  o.timeout_ms = static_cast<std::int32_t>(chance.between(least_subscriber_timeout_ms, w.set.max_session_timeout_ms));
   o.connect_timeout_ms = 1000, o.max_backoff_ms = 200;
   o.seed = static_cast<std::uint32_t>(chance.draw(UINT32_MAX));
   return o;
@@ -34,7 +35,10 @@ subscriber::subscriber(world& w, ensemble& nodes, history::history& h, history::
   hooks_.connected = [this](conn_id c) { on_connected(c); };
   hooks_.frame = [this](conn_id c, std::string_view f) { on_frame(c, f); };
   hooks_.ended = [this](conn_id c) { on_ended(c); };
-  hooks_.kept_alive = [this] { machine_.on_bytes(world_.now_ms()); };
+  hooks_.kept_alive = [this] {
+    heard_ms_ = world_.now_ms();
+    machine_.on_bytes(heard_ms_);
+  };
 }
 
 // ---- what it does
@@ -52,7 +56,7 @@ void subscriber::work() {
 void subscriber::ask() {
   auto now = world_.now_ms();
   auto dice = working_ ? chance_.draw(30) : 30;
-  if (dice == 0 && machine_.connected()) return machine_.on_lost(now, "it goes elsewhere");
+  if (dice == 0 && machine_.connected()) return report_loss("it goes elsewhere");
   if (working_ && subscriptions_.size() < most_subscriptions && (subscriptions_.empty() || dice < 4))
     return subscribe();
   if (auto first = subscriptions_.begin(); dice == 4 && first->second.begun) {
@@ -103,6 +107,8 @@ void subscriber::add_told(std::vector<const told_subscription*>& list) const {
 template <class F>
 void subscriber::turn(F&& what) {
   what();
+  may_warn_ = false;
+  if (machine_.connected()) dials_ = 0;
   while (std::exchange(output_waits_, false)) {
     protocol::word_buffer out;
     while (machine_.fill(world_.now_ms(), out, SIZE_MAX)) {
@@ -120,12 +126,15 @@ void subscriber::turn(F&& what) {
 }
 
 void subscriber::dial(std::size_t node) {
+  ++dials_;
   node_ = nodes_.ids()[node];
   translator_.emplace(gateway::actor_translator::limits{});
   conn_ = nodes_.doors().connect(node_, &hooks_, actor_port_bit);
 }
 
 void subscriber::hang_up() {
+  const bool is_node_silent = world_.now_ms() - heard_ms_ >= least_subscriber_timeout_ms / 3;
+  may_warn_ = machine_.connected() ? reports_loss_ || is_node_silent : dials_ >= nodes_.ids().size();
   if (conn_) nodes_.doors().close(std::exchange(conn_, 0));
 }
 
@@ -144,6 +153,7 @@ void subscriber::on_connected(conn_id c) {
 
 void subscriber::on_frame(conn_id c, std::string_view frame) {
   if (c != conn_) return;
+  heard_ms_ = world_.now_ms();
   std::string piece, out;
   jute::writer(piece).buffer(frame);
   translator_->collect(piece);
@@ -156,19 +166,24 @@ void subscriber::on_frame(conn_id c, std::string_view frame) {
 void subscriber::on_ended(conn_id c) {
   if (c != conn_) return;
   conn_ = 0;
-  turn([this] { machine_.on_lost(world_.now_ms(), "the node closed the connection"); });
+  turn([this] { report_loss("the node closed the connection"); });
+}
+
+void subscriber::report_loss(std::string_view why) {
+  reports_loss_ = true;
+  machine_.on_lost(world_.now_ms(), why);
+  reports_loss_ = false;
 }
 
 // ---- what it hears
 
 void subscriber::note(std::string_view line) {
   world_.trace([&] { return name() + ": " + std::string(line); });
-  for (auto* usual :
-       {"it goes elsewhere", "it leaves", "the node closed the connection", "the node has stopped responding"})
-    if (line.ends_with(usual)) return;
-  if (line.starts_with("no node accepts the connection"))
-    return;  // while no quorum serves; a refusal has a line of its own
-  world_.breach("protocol", name() + ": " + std::string(line));
+  if (!gone_ && !std::exchange(may_warn_, false)) world_.breach("protocol", name() + ": " + std::string(line));
+}
+
+void subscriber::session_is(protocol::session_event now) {
+  if (!gone_ && now.state == protocol::session_state::closed) world_.breach("protocol", name() + " has given up");
 }
 
 void subscriber::answer(protocol::ticket who, const protocol::outcome& got) {

@@ -40,6 +40,7 @@ class subscriber final : troupe::client::outside {
   void on_connected(conn_id);
   void on_frame(conn_id, std::string_view);
   void on_ended(conn_id);
+  void report_loss(std::string_view why);
   std::string name() const { return "subscriber " + std::to_string(id_); }
 
   // ---- the machine's outside
@@ -48,7 +49,7 @@ class subscriber final : troupe::client::outside {
   void output_waits() override { output_waits_ = true; }
   void answer(troupe::client::ticket, const troupe::client::outcome&) override;
   bool wanted(troupe::client::ticket) override { return true; }
-  void session_is(troupe::client::session_event) override {}
+  void session_is(troupe::client::session_event) override;
   void note(std::string_view) override;
   void tell(troupe::client::changes&&) override;
   void tell(troupe::client::state&&) override;
@@ -76,6 +77,12 @@ class subscriber final : troupe::client::outside {
   zxid_t told_ = 0;  ///< by answers: everything up to here
   std::map<std::int64_t, subscription> subscriptions_;
   std::vector<told_subscription> ended_;
+
+  // The machine may warn only of a connection that has ended or fallen silent, or after it has dialled each node in vain.
+  bool may_warn_ = false;
+  bool reports_loss_ = false;
+  std::int64_t heard_ms_ = 0;
+  std::size_t dials_ = 0;  ///< since it was last connected
 };
 
 }  // namespace troupe::sim
