@@ -127,6 +127,12 @@ undelete_oracle::undelete_oracle(world& w, ensemble& e, memory_repository& repos
 void undelete_oracle::on_start() {
   committed_at_start_ = nodes_.watch().last_committed();
   archived_at_start_ = archive_end();
+  low_disks_before_ = times_disk_was_low();
+  began_with_low_disk_ = std::ranges::any_of(nodes_.ids(), [&](node_id id) {
+    const auto& one = nodes_.at(id);
+    return one.up && one.stats->disk_free < one.stats->disk_reserve;
+  });
+  server_ = nullptr;
   archive_lags_ = false;
   refusal_holds_ = false;
   loss_is_explained_ = false;
@@ -199,13 +205,19 @@ bool undelete_oracle::is_justified(const std::exception_ptr& failure, bool saw_g
   return has_later_deletion_below();
 } catch (const backup::ambiguous_time&) {
   return oracle_.is_ambiguous(request_.when);
+} catch (const persistence::storage_error&) {
+  // The command reads the node's files only before it connects.
+  return server_ == nullptr && !request_.data.empty() && is_source_disturbed();
 } catch (const std::runtime_error&) {
-  return !request_.data.empty() && is_source_disturbed();
+  return false;
+}
+
+std::uint64_t undelete_oracle::times_disk_was_low() const {
+  return world_.times("disk low on space") + world_.times("disk filled by its node");
 }
 
 bool undelete_oracle::has_lacked_room() const {
-  return world_.set.small_memory != 0 || world_.times("disk low on space") != 0 ||
-         world_.times("disk filled by its node") != 0;
+  return world_.set.small_memory != 0 || began_with_low_disk_ || times_disk_was_low() != low_disks_before_;
 }
 
 bool undelete_oracle::has_ended(session_id session) const {
@@ -237,9 +249,17 @@ bool undelete_oracle::is_before_last_range() const {
 }
 
 bool undelete_oracle::has_later_deletion_below() const {
-  return std::ranges::any_of(last_deletions(nodes_.watch().committed()), [&](const auto& later) {
-    return lies_below(later.first, request_.path) && later.second >= target_;
-  });
+  const auto is_in = [&](const log_records& history) {
+    return std::ranges::any_of(last_deletions(history), [&](const auto& later) {
+      return lies_below(later.first, request_.path) && later.second >= target_;
+    });
+  };
+  // Nothing records where a restore has left a history without an id, so the command also sees what the restore has undone.
+  const auto all = repository_.inspect().list_readable();
+  const auto is_in_history_without_id = [&](const backup::manifest& base) {
+    return base.history.id == 0 && is_in(nodes_.history_up_to(all.end_of(base)));
+  };
+  return is_in(nodes_.watch().committed()) || std::ranges::any_of(all.bases, is_in_history_without_id);
 }
 
 bool undelete_oracle::is_source_disturbed() const {

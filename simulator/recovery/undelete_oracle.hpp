@@ -32,6 +32,7 @@ class undelete_oracle {
   bool is_justified(const std::exception_ptr& failure, bool saw_gap) const;
 
  private:
+  std::uint64_t times_disk_was_low() const;
   bool has_lacked_room() const;
   bool has_ended(session_id) const;
   bool may_close(const command_session&) const;
@@ -51,6 +52,8 @@ class undelete_oracle {
   std::uint64_t source_boot_;
   zxid_t committed_at_start_ = 0;
   zxid_t archived_at_start_ = 0;
+  std::uint64_t low_disks_before_ = 0;
+  bool began_with_low_disk_ = false;
   zxid_t needed_ = 0;          ///< the ensemble's last transaction when the command asked
   bool archive_lags_ = false;  ///< it ended before `needed_` after the last wait
   bool source_lags_ = false;   ///< likewise
