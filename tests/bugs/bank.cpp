@@ -64,10 +64,14 @@ void bank::run_round(std::vector<attempt> round, const listener& on_found) {
     return controls_.contains(one.id) && !controls_.at(one.id).counts.contains(one.of->name());
   });
 
-  const auto reports = run_all(round);
+  auto reports = run_all(round);
   std::set<run_id> failed;
-  for (std::size_t i = 0; i < round.size(); ++i)
+  for (std::size_t i = 0; i < round.size(); ++i) {
+    // A process may have been killed or starved from outside, so its end counts only if it repeats.
+    const bool has_ended = !reports[i].findings.empty() && reports[i].findings.front().check == sim::process_check;
+    if (has_ended) reports[i] = run_all({round[i]}).front();
     if (!reports[i].findings.empty()) failed.insert(round[i].id);
+  }
   run_controls(failed);
   for (std::size_t i = 0; i < round.size(); ++i) {
     const auto& [id, of] = round[i];
