@@ -15,12 +15,13 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       image: debian:12
-      # The tests make namespaces and mounts, and need a process 1 that reaps stopped nodes.
-      options: --privileged --init
+      # The tests make namespaces and mounts, and need a process 1 that reaps stopped nodes. The simulator writes to /dev/shm.
+      options: --privileged --init --shm-size=2g
     steps:
       - name: Install what .ci/run does not install
         run: |
           apt-get update
+          apt-get upgrade --yes  # The release bundles these libraries.
           apt-get install --yes --no-install-recommends ca-certificates curl git npm
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5

@@ -1,17 +1,29 @@
 """Describes the Debian packages that an artifact contains: as notices, as an SBOM, and as scanners of images expect them."""
 
+import hashlib
 import json
 import platform
+import re
 import shutil
+import sys
 import time
 import uuid
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from system import Package
+from system import Package, output
 
 SBOM = "sbom.cdx.json"
+
+
+def warn_of_updates(packages: list[Package]) -> None:
+    policy = output("env", "LC_ALL=C", "apt-cache", "policy", *(package.name for package in packages))
+    versions = re.findall(r"(?m)^(\S+):\n +Installed: (\S+)\n +Candidate: (\S+)", policy)
+    superseded = {(name, installed) for name, installed, candidate in versions if installed != candidate}
+    if names := [package.name for package in packages if (package.name, package.version) in superseded]:
+        print(f"Warning: apt has updates of these bundled packages: {' '.join(names)}. "
+              "Before you publish, run `apt-get update && apt-get upgrade`, and pack again.", file=sys.stderr)
 
 
 def write_notices(packages: list[Package], bundle: Path) -> None:
@@ -69,7 +81,7 @@ def write_sbom(packages: list[Package], bundle: Path, name: str, version: str) -
     (bundle / SBOM).write_text(json.dumps(document, indent=2) + "\n")
 
 
-def write_package_database(packages: list[Package], root: Path) -> None:
+def write_package_database(packages: list[Package], copies: dict[str, Path], root: Path) -> None:
     """By default a scanner may ignore an SBOM inside an image. It reads status.d, the layout of images without a package manager."""
     for name in "etc/os-release", "etc/debian_version":
         shutil.copy(Path("/", name), root / name)
@@ -79,6 +91,10 @@ def write_package_database(packages: list[Package], root: Path) -> None:
         (database / package.name).write_text(
             f"Package: {package.name}\nStatus: install ok installed\nArchitecture: {package.architecture}\n"
             f"Source: {package.source} ({package.source_version})\nVersion: {package.version}\n")
+        # A scanner takes a program that no package owns for the upstream release, without Debian's security fixes.
+        files = [copies[name] for name in sorted(package.files) if name in copies]
+        (database / f"{package.name}.md5sums").write_text("".join(
+            f"{hashlib.md5(file.read_bytes(), usedforsecurity=False).hexdigest()}  {file.relative_to(root)}\n" for file in files))
         documents = root / "usr/share/doc" / package.name
         documents.mkdir(parents=True)
         (documents / "copyright").symlink_to(f"../../../../opt/troupe/licenses/{package.name}")

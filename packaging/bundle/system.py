@@ -36,6 +36,7 @@ class System:
         self.root = root.resolve()
         self.triplet = f"{machine}-linux-gnu"
         self.used: dict[str, set[str]] = {}
+        self.copies: dict[str, Path] = {}  # Where each copied file is, by its name in `used`.
         # dpkg may list a file with or without /usr.
         self.owners = {file.removeprefix("/usr"): listing.stem for listing in self.root.glob("var/lib/dpkg/info/*.list")
                        for file in listing.read_text(errors="replace").splitlines()}
@@ -60,6 +61,7 @@ class System:
             return
         self.record(file, file.name)
         shutil.copy(file, to)
+        self.copies[file.name] = to
         self.copy_needed(file, libraries)
 
     def copy_needed(self, program: Path, libraries: Path) -> None:

@@ -62,6 +62,7 @@ class Sbom(unittest.TestCase):
         bundle = LoadedImage().files / "opt/troupe"
         report = scan("docker-archive:" + str(artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar")))
         self.assert_complete(report, bundle, PROGRAMS)
+        self.assertEqual([package["purl"] for package in report["artifacts"] if package["foundBy"] != "dpkg-db-cataloger"], [])
         self.assertEqual(report["distro"]["id"], "debian")
         self.assertTrue(debian_packages(report)["libcli11-dev"]["licenses"])
         beside = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.cdx.json")
