@@ -13,9 +13,17 @@ x-node: &node
     # On a published port of the same number, the console would link to zoo2 and zoo3, which the browser cannot resolve.
     - --set=http-port=8080
     - --set=console=true
+  environment:
+    # This tells commands in the container, such as `troupe why`, where the HTTP port is.
+    TROUPE_OPTIONS: --config-file=/etc/troupe/node.conf --set=http-port=8080
   read_only: true
   cap_drop: [ALL]
-  restart: on-failure
+  restart: unless-stopped
+  # Podman's default image format drops the health check of the Containerfile.
+  healthcheck:
+    test: [CMD, zkServer.sh, status]
+    interval: 10s
+    start_period: 30m
 
 services:
   zoo1:

@@ -5,6 +5,7 @@ The test stands in for the engine: it gives each service a network namespace, a 
 import ctypes
 import json
 import os
+import pathlib
 import subprocess
 import unittest
 import urllib.request
@@ -42,7 +43,9 @@ class Compose(unittest.TestCase):
     def build_image(self):
         # A minimal root stands for Debian's image, so that the test needs no registry.
         base = run(*self.buildah, "from", "scratch").strip()
-        run("mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io", "bookworm", run(*self.buildah, "mount", base).strip())
+        root = pathlib.Path(run(*self.buildah, "mount", base).strip())
+        run("mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io", "bookworm", root)
+        (root / "etc/dpkg/dpkg.cfg.d/slim").write_text("path-exclude /usr/share/doc/*\npath-include /usr/share/doc/*/copyright\n")
         # ccache hashes the locale.
         run(*self.buildah, "config", "--env=LANG=C.UTF-8", base)
         run(*self.buildah, "commit", "--rm", base, "docker.io/library/debian:12-slim")
@@ -80,6 +83,7 @@ class Compose(unittest.TestCase):
         # buildah would choose at random between our volume and an anonymous one.
         run(*self.buildah, "config", f"--volume={path}-", container)
         self.inside[name] = ["nsenter", f"--net={self.dir}/{name}.net", *self.buildah, "run", "--isolation=chroot",
+                             *(f"--env={variable}={value}" for variable, value in service["environment"].items()),
                              f"--cap-drop={','.join(service['cap_drop'])}", f"--volume={self.dir / volume}:{path}", container, "--"]
         return self.spawn(*self.inside[name], *service["entrypoint"], *service["command"])
 
@@ -90,7 +94,9 @@ class Compose(unittest.TestCase):
             ensemble.wait_for_all()
             self.assertIn("kept", run(*self.inside["zoo1"], "troupe", "cli", command))
             self.assertIn("zoo3", run(*self.inside["zoo1"], "troupe", "status"))
-            run(*self.inside["zoo1"], "troupe", "why", "--as-started=/var/lib/troupe")
+            run(*self.inside["zoo1"], "troupe", "why")
+            run(*self.inside["zoo1"], *SERVICES["zoo1"]["healthcheck"]["test"][1:])
+            run(*self.inside["zoo1"], "ls", "/usr/share/doc/troupe/console-licenses.txt")
             for node in ensemble.nodes:
                 console = f"http://localhost:{3680 + node}"
                 self.assertIn("console.js", fetch(console))
