@@ -27,6 +27,7 @@ endif()
 
 include(cmake/sanitizers.cmake)
 include(cmake/ccache.cmake)
+include(cmake/warnings_as_errors.cmake)
 
 # By pkg-config: the CMake package of Debian 12 asks for a libatomic that Debian does not install for g++.
 find_package(PkgConfig REQUIRED)
@@ -36,7 +37,7 @@ find_package(Threads REQUIRED)
 
 add_library(troupe_warnings INTERFACE)
 # -Wrestrict: g++ 12 is wrong about "text" + std::to_string(n) (GCC bug 105651).
-target_compile_options(troupe_warnings INTERFACE -Wall -Wextra $<$<BOOL:${PROJECT_IS_TOP_LEVEL}>:-Werror> $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>)
+target_compile_options(troupe_warnings INTERFACE -Wall -Wextra $<$<BOOL:${TROUPE_WERROR}>:-Werror> $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>)
 # Compiled together, as the presets do it, the sources of a target are one file to the compiler, but not the main one: it takes what
 # is in their unnamed namespaces for a header's.
 if(CMAKE_UNITY_BUILD)

@@ -1,4 +1,4 @@
-"""CMake copes with other versions of the console's libraries and of CAF than those of Debian 12."""
+"""CMake copes with other versions of the console's libraries, of CAF and of the compiler than those of Debian 12."""
 
 import pathlib
 import subprocess
@@ -45,6 +45,15 @@ class LibrarySearch(unittest.TestCase):
             printed = self.configure(script, f"-DCAF_INCLUDE_DIR={self.dir}", "-DCAF_CORE_LIBRARY=libcaf_core.so")
             self.assertEqual("CAF is accepted" in printed, version == 1706, printed)
             self.assertEqual("is not version 0.17" in printed, version != 1706, printed)
+
+    def test_warnings_of_another_compiler_are_errors_only_in_ci_and_checks(self):
+        known = ["ENV{CI}", "CMAKE_CXX_COMPILER_ID GNU", "CMAKE_CXX_COMPILER_VERSION 12.2.0", "CMAKE_SYSTEM_PROCESSOR x86_64", "CMAKE_UNITY_BUILD ON"]
+        newer = "CMAKE_CXX_COMPILER_VERSION 14.2.0"
+        for expected, *settings in (["ON"], ["OFF", newer], ["OFF", "CMAKE_SYSTEM_PROCESSOR aarch64"], ["OFF", "CMAKE_CXX_FLAGS -Wshadow"],
+                                    ["ON", newer, "ENV{CI} true"], ["ON", newer, "CMAKE_BUILD_TYPE Check"],
+                                    ["OFF", "ENV{CI} true", "PROJECT_IS_TOP_LEVEL OFF"]):
+            script = "".join(f"set({setting})\n" for setting in known + settings) + f'include("{ROOT}/cmake/warnings_as_errors.cmake")'
+            self.assertIn(f"TROUPE_WERROR:BOOL={expected}", self.configure(script, "--fresh", "-L"), settings)
 
 
 if __name__ == "__main__":
