@@ -26,6 +26,7 @@ class Scenario(Application):
         self.executable = packages.debian(f"clickhouse-server={self.version}*") / "usr/sbin/clickhouse-server"
 
     def start(self):
+        self.acknowledged = set()
         nodes = "".join("<node><host>%s</host><port>%d</port></node>" % address for address in self.servers.addresses)
         for port in PORTS:
             directory = self.file(f"replica-{port}/users.xml", USERS).parent
@@ -47,13 +48,16 @@ class Scenario(Application):
     def write(self, number):
         """Both replicas get the row, and ClickHouse drops the second copy by its checksum in a znode."""
         self.ask_running(f"INSERT INTO work VALUES ({number})")
+        self.acknowledged.add(str(number))
 
     def read(self):
         tables = [list(map(int, rows.split())) for rows in self.ask_running("SELECT number FROM work").values()]
         return [number for number in tables[0] if all(table.count(number) == 1 for table in tables)]
 
     def is_redundant(self) -> bool:
-        return len({query(port, "SELECT count() FROM work") for port in PORTS}) == 1
+        """An insert that ended with "Unknown status" can stay on one replica, so only acknowledged rows count."""
+        expected = set(self.acknowledged)
+        return all(expected <= set(query(port, "SELECT number FROM work").split()) for port in PORTS)
 
     def active(self):
         leaders = [port for port, answer in self.ask_running("SELECT is_leader FROM system.replicas").items() if answer == "1\n"]
