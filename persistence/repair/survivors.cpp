@@ -8,6 +8,7 @@
 
 #include "base/resident_memory.hpp"
 #include "cluster/members/history_relation.hpp"
+#include "cluster/members/members_record.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -37,6 +38,13 @@ std::string what_of(const std::exception& e) {
 auto rank_of(const survivor& one) {
   return std::tuple(one.has_log, std::max(one.current_epoch, epoch_of(one.last)), one.last, one.trouble.empty(),
                     one.has_log ? 0 : one.checkpoint);
+}
+
+bool has_record_of_ensemble(const std::vector<zab::kept_members>& logged, std::uint64_t ensemble_id) {
+  return std::ranges::any_of(logged, [&](const zab::kept_members& one) {
+    const auto record = members::read_members(one.record);
+    return record && record->members.identity.id == ensemble_id;
+  });
 }
 
 }  // namespace
@@ -136,7 +144,7 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     const bool decides_alone = !*files.origin;
     about.history = files.history_of(state.members, decides_alone ? INT64_MAX : about.checkpoint);
     // Until the founding record, each node of an imported ensemble has another id.
-    if (decides_alone || about.history != *files.history) about.ensemble_id = about.history.id;
+    if (decides_alone || has_record_of_ensemble(state.members, about.history.id)) about.ensemble_id = about.history.id;
   });
   // A recovery also keeps a founding record that this node did not know to be committed.
   if (from.log && about.history.id == 0)

@@ -163,6 +163,33 @@ class Recovery(ChangingTest):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("ensemble id mismatch", done.stderr)
 
+    def test_a_node_that_joined_a_recovered_ensemble_is_not_mixed_with_the_former_one(self):
+        e = self.begin(3)
+        self.create(1, "/before")
+        self.check_one_tree((1, 2, 3), "/before")
+        e.down()
+        former = e.path(3, "former")
+        os.rename(e.path(3, "data"), former)
+        for node in (1, 2):
+            shutil.rmtree(e.path(node, "data"))
+        e.tool("recover", "--data=" + former, *("--into=" + e.path(node, "data") for node in (1, 2, 3)))
+        e.start(1, 2, 3)
+        self.create(1, "/after")
+        self.check_one_tree((1, 2, 3), "/before", "/after")
+        e.stop(3)
+        joined = e.path(3, "data")
+        shutil.rmtree(joined)
+        e.start(3)
+        self.check_one_tree((1, 2, 3), "/before", "/after")
+        e.down()
+        code, _, errors = harness.run("recover", "--data=" + joined, "--data=" + former)
+        self.assertIn("ensemble id mismatch", errors)
+        self.assertNotEqual(code, 0)
+        os.rename(former, e.path(3, "data/damaged"))
+        code, _, errors = harness.run("recover", "--data=" + joined)
+        self.assertIn("damaged is not used", errors)
+        self.assertEqual(code, 0)
+
     def test_one_of_several_recovered_nodes_does_not_serve_alone_by_a_stale_file(self):
         e = self.begin(3)
         self.create(1, "/before")
