@@ -70,7 +70,11 @@ void ensemble::check_apart(const node& from, const node& to, const zab::message&
   const bool lists_only_strays = std::ranges::all_of(from.file.members, [&](const zab::member& one) {
     return one.id == from.id || (nodes_.contains(one.id) && is_stray(one.id));
   });
-  if (joins && involves_stray && (lists_only_strays || !is_stray(to.id)) && to.up &&
+  const bool is_unanswered_newcomer =
+      joins && std::ranges::none_of(membership_.members, [&](const zab::member& one) {
+        return one.id == from.id || (nodes_.contains(one.id) && at(one.id).up && !is_stray(one.id));
+      });
+  if (joins && involves_stray && (lists_only_strays || is_unanswered_newcomer || !is_stray(to.id)) && to.up &&
       from.zab->members().identity.id == to.zab->members().identity.id) {
     observer_of(to).on_other_machine(from.id, observer_of(from).view_of(from.id));
     at(from.id).lineage = to.lineage;
