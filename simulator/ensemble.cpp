@@ -781,7 +781,10 @@ void ensemble::from_node(node& n, const envelope& m) {
     n.port->rules().dials().on_role(n.role != commit::role::looking, world_.now_ms());
     // In fence_check.cpp the old nodes have a quorum, which serves in a partition or beside a drill.
     // A restore keeps its node paused until the old nodes have their orders, and they may elect a leader until then.
-    const auto runs_new_data = [this](node_id id) { return at(id).up && at(id).lineage == current_; };
+    const auto runs_new_data = [this](node_id id) {
+      const bool awaits_data = is_replacing && at(id).on_disk.durable().state().last == 0;
+      return at(id).up && belongs(id) && !awaits_data;
+    };
     if (n.lineage < current_ && n.role != commit::role::looking && world_.times("service after a recovery") == 0 &&
         std::ranges::any_of(ids_, runs_new_data))
       world_.breach("ensembles_apart", "node " + std::to_string(n.id) + " serves with data from before the recovery");
