@@ -481,7 +481,9 @@ class Backups(FindingTest):
         self.start(1, backup='{to = "%s", archive-every = 200ms}' % self.repository)
         self.write("/a")
         self.wait_until_archived()
-        shutil.rmtree(self.repository)
+        # A worker that still sees its backup, but no longer the id, writes the id again. So all files go at once, while it is idle.
+        self.wait_for(lambda: self.status()["backups"]["verified_ms"], "the first restore test has passed")
+        self.repository.rename(self.dir / "lost")
         self.repository.mkdir()
         self.write("/b")
         self.run_remedy(self.wait_for_finding("backup-failing", "the repository is missing"), "lost for good")
