@@ -481,8 +481,7 @@ class Backups(FindingTest):
         self.start(1, backup='{to = "%s", archive-every = 200ms}' % self.repository)
         self.write("/a")
         self.wait_until_archived()
-        # A worker that still sees its backup, but no longer the id, writes the id again. So all files go at once, while it is idle.
-        self.wait_for(lambda: self.status()["backups"]["verified_ms"], "the first restore test has passed")
+        # A worker that still sees its backup, but no longer the id, writes the id again. So all files go at once.
         self.repository.rename(self.dir / "lost")
         self.repository.mkdir()
         self.write("/b")

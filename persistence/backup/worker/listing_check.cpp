@@ -41,6 +41,8 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
   repository.forget_manifests();
   all = repository.list();
   const auto id = read_repository_id(repository);
+  // The file system may have been mounted or unmounted since the listing.
+  if (all.has_id != id.has_value()) all = repository.list();
   const auto known_id = known.location == request_.location ? known.repository_id : 0;
   if (known_id != 0) require_presence(all, id, known_id, known.base_name);
   if (request_.may_write)

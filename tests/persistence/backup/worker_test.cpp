@@ -2,10 +2,12 @@
 
 #include "persistence/backup/worker/worker.hpp"
 
+#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <climits>
+#include <cstdio>
 #include <fstream>
 #include <set>
 
@@ -659,27 +661,71 @@ TEST_CASE("backups get the space that a trimmed log makes unnecessary, and never
   CHECK(spare_disk_bytes(50, 1000, 100) == 0);
 }
 
-struct counting_target : target {
+struct observed_target : target {
   std::unique_ptr<target> below;
-  int& requests;
+  std::function<void()> before_request;
 
-  counting_target(std::unique_ptr<target> counted, int& count) : below(std::move(counted)), requests(count) {}
-  target& count() const {
-    ++requests;
+  observed_target(std::unique_ptr<target> observed, std::function<void()> observer)
+      : below(std::move(observed)), before_request(std::move(observer)) {}
+  target& request() const {
+    before_request();
     return *below;
   }
   const std::filesystem::path& scratch() const override { return below->scratch(); }
   std::string place(const std::string& name) const override { return name; }
-  void put(const std::filesystem::path& made, const std::string& name) override { count().put(made, name); }
-  fetched get(const std::string& name) const override { return count().get(name); }
-  std::vector<std::string> list() const override { return count().list(); }
-  void remove(const std::string& name) override { count().remove(name); }
+  void put(const std::filesystem::path& made, const std::string& name) override { request().put(made, name); }
+  fetched get(const std::string& name) const override { return request().get(name); }
+  std::vector<std::string> list() const override { return request().list(); }
+  void remove(const std::string& name) override { request().remove(name); }
 };
+
+/// Swaps the repository with an empty directory, as a mount or an unmount does.
+struct mounted_repository : kept_node {
+  persistence::scratch hidden;
+  archive_state known;
+
+  mounted_repository() {
+    driven_worker first(kept, data.path, settings, around);
+    first.work(last());
+    known = first.state();
+  }
+  void toggle_mount() {
+    REQUIRE(renameat2(AT_FDCWD, backups.path.c_str(), AT_FDCWD, hidden.path.c_str(), RENAME_EXCHANGE) == 0);
+  }
+  store toggled_before_request(int number) {
+    const auto count_down = [this, number]() mutable {
+      if (--number == 0) toggle_mount();
+    };
+    return {std::make_unique<observed_target>(directory_of(backups.path), count_down), {}};
+  }
+};
+
+TEST_CASE_FIXTURE(mounted_repository,
+                  "nothing is written to a mount point that loses its mount during a listing check") {
+  // The requests are the listing, the manifest, the search for the id, and the id.
+  for (const int request : {1, 2, 3, 4}) {
+    CAPTURE(request);
+    auto repository = toggled_before_request(request);
+    driven_worker next(repository, data.path, settings, around, known);
+    CHECK_THROWS_AS(next.work(last()), persistence::storage_error);
+    REQUIRE(std::filesystem::is_empty(backups.path));
+    toggle_mount();
+  }
+}
+
+TEST_CASE_FIXTURE(mounted_repository, "a repository that is mounted during a listing check has not lost its files") {
+  toggle_mount();
+  auto repository = toggled_before_request(2);
+  driven_worker next(repository, data.path, settings, around, known);
+  next.work(last());
+  CHECK(next.state().failures == 0);
+  CHECK(next.state().base_name == known.base_name);
+}
 
 TEST_CASE_FIXTURE(kept_node, "an idle ensemble keeps its lease with fewer than 2,300 requests a day") {
   constexpr std::int64_t day_ms = 86'400'000;
   int requests = 0;
-  store counted{std::make_unique<counting_target>(directory_of(backups.path), requests), {}};
+  store counted{std::make_unique<observed_target>(directory_of(backups.path), [&] { ++requests; }), {}};
   settings = {.when = {.every_ms = day_ms, .log_every_ms = 5000, .prove_every_ms = day_ms}};
   driven_worker k(counted, data.path, settings, around);
   k.order.long_lease = true;
