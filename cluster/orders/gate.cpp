@@ -48,6 +48,7 @@ std::optional<std::string> gate::decide(const order& given, const node_state& st
   claimed_at_ms_ = now_ms;
   if (releases) return "";
   if (is_done) return std::nullopt;
+  if (state.serving) serving_ticket_ = given.ticket;
   if (given.what == verb::claim) return "";
   if (given.ticket == past_.attempted.ticket && !past_.failure.empty()) return past_.failure;
   if (!given.even_if_serving) {
@@ -55,7 +56,9 @@ std::optional<std::string> gate::decide(const order& given, const node_state& st
     if (!ends_alike(state.offered(), given.expected)) return "its data has changed since the plan was made";
   }
   // Only a command at the source's data directory can pause the source. One with a copy of its configuration pauses another node.
-  if (state.serving && sees_source) {
+  // An election during the wait does not end it.
+  const bool has_served = given.even_if_serving && serving_ticket_ == given.ticket;
+  if (has_served && sees_source) {
     if (!awaits_pause_since_ms_) awaits_pause_since_ms_ = now_ms;
     if (now_ms - *awaits_pause_since_ms_ <= pause_ms) return std::nullopt;
     return "it serves, and " + source +

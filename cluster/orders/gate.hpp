@@ -49,7 +49,8 @@ class gate {
   std::uint64_t claimed_by_;
   node_id claimed_for_;
   std::int64_t claimed_at_ms_;
-  std::uint64_t member_ticket_ = 0;  ///< of the last command whose source was connected when it claimed this node
+  std::uint64_t member_ticket_ = 0;   ///< of the last command whose source was connected when it claimed this node
+  std::uint64_t serving_ticket_ = 0;  ///< of the last command that found this node serving
   std::optional<std::int64_t> awaits_pause_since_ms_;
   std::optional<order> accepted_;
   verdict last_verdict_;

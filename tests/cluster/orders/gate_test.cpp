@@ -51,6 +51,17 @@ TEST_CASE_FIXTURE(ordered_node, "a serving node refuses a command whose node sta
   CHECK_FALSE(rules.accepted());
 }
 
+TEST_CASE_FIXTURE(ordered_node, "an election after the claim does not end the wait for the pause") {
+  refusal_of(claim);
+  state.serving = false;
+  refusal_of(claim);
+  CHECK(refusal_of(follow).empty());
+  CHECK_FALSE(rules.accepted());
+  pause_source();
+  CHECK(refusal_of(follow).empty());
+  CHECK(rules.accepted());
+}
+
 TEST_CASE_FIXTURE(ordered_node, "a serving node refuses a command whose node is not connected") {
   pause_source();
   CHECK(refuses(claim, "node 1 is not connected"));
