@@ -55,7 +55,8 @@ std::optional<zookeeper::export_mark> way_back_check::machine::mark() const {
 }
 
 void way_back_check::machine::place(const zookeeper::export_mark& mark, const std::vector<std::string>& pages) {
-  content = exported{{.began = mark.hold, .export_epoch = epoch_of(mark.zxid)}, image_of_pages(pages)};
+  const tree::hold hold{.began = mark.hold, .export_epoch = epoch_of(mark.zxid)};
+  content = exported{hold, image_of_pages(pages)};
 }
 
 std::vector<std::string> way_back_check::node_addresses() const {
