@@ -3,10 +3,12 @@
 import base64
 import hashlib
 import os
+import pathlib
 import re
 import shutil
 import signal
 import socket
+import tempfile
 import time
 import unittest
 
@@ -122,12 +124,20 @@ class ChangingTest(unittest.TestCase):
 
     def run(self, result=None):
         self._ensembles = []
+        self._directories = []
         problems = len(result.failures) + len(result.errors)
         try:
             return super().run(result)
         finally:
             for ensemble in self._ensembles:
                 ensemble.close(failed=len(result.failures) + len(result.errors) > problems)
+            for directory in self._directories:
+                directory.cleanup()
+
+    def scratch(self):
+        """A directory that is removed after the nodes have stopped, so they may write to it."""
+        self._directories.append(tempfile.TemporaryDirectory())
+        return pathlib.Path(self._directories[-1].name)
 
     def begin(self, size, settings=None):
         """The ensemble that `client` and the checks below refer to from now on."""

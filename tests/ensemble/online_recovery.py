@@ -5,7 +5,6 @@ import os
 import pathlib
 import shutil
 import subprocess
-import tempfile
 
 import harness
 import zoo_servers
@@ -23,9 +22,6 @@ class RecoveryTest(ChangingTest):
         shared = pathlib.Path(self.ensemble.path(node, "shared.conf"))
         shared.write_text("".join(line for line in lines if not line.startswith(key + " =")))
         return f"--config-file={shared}"
-
-    def scratch(self):
-        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def lose(self, *nodes):
         for node in nodes:

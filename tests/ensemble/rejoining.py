@@ -17,7 +17,7 @@ class Rejoining(ChangingTest):
         return "--config-file=" + self.ensemble.path(node, "node.conf")
 
     def begin_with_backups(self):
-        self.repository = self.enterContext(tempfile.TemporaryDirectory())
+        self.repository = self.scratch()
         e = self.begin(3, {"backup": '{to = "%s", archive-every = 200ms}' % self.repository})
         self.create(1, "/kept")
         self.wait_until_archived("/kept")
