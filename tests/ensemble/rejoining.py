@@ -48,13 +48,16 @@ class Rejoining(ChangingTest):
         wait_for_finding(self.file(1), "node-down", "ensemble id mismatch")
         wait_for_finding(self.file(3), "no-quorum", "node 1 belongs to")
         outvoted = wait_for_finding(self.file(3), "no-quorum", "node 2 belongs to")
-        self.assertEqual(len(outvoted["remedies"]), 2, outvoted)
-        self.assertIn("repeat the restore on one of its voters", outvoted["remedies"][1]["text"])
+        _, keep_own_data, repeat_restore = outvoted["remedies"]
+        self.assertRegex(keep_own_data["text"], "^If the data of nodes 1 and 2 was lost")
+        self.assertIn("repeat the restore on one of its voters", repeat_restore["text"])
         for place in self.file(1), self.file(3), "--dir=" + e.directory:
             findings = json.loads(harness.run("status", place, "--json")[1])["findings"]
             self.assertNotIn("resync", " ".join(one["summary"] for one in findings))
             commands = [remedy["command"] or "" for one in findings for remedy in one["remedies"]]
             self.assertIn(f"{e.data(3)}/resync", commands[0])
+            if place == self.file(3):  # Only node 3 cannot see which data the quorum has.
+                commands.remove(keep_own_data["command"])
             self.assertTrue(all(f"{e.data(3)}/resync" in command for command in commands if "resync" in command), commands)
 
     def test_resync_brings_back_a_node_that_was_restored_by_itself(self):
