@@ -192,7 +192,9 @@ bool ensemble_operator::finished(std::string* why) const {
 
 /// Without a leader nobody can tell who the members are, so every node runs.
 void ensemble_operator::tidy_up() {
-  settled_looks_ = is_settled() ? settled_looks_ + 1 : 0;
+  // The last request to change members may still wait for the leader's disk.
+  const auto waits_for_disk = [&](const node& n) { return n.stalled || n.busy_until_us > world_.now_us(); };
+  settled_looks_ = is_settled() && !waits_for_disk(nodes_.at(nodes_.leader())) ? settled_looks_ + 1 : 0;
   const auto members = newest_members();
   bool all_placed = true;
   for (auto id : installed_) {

@@ -220,7 +220,8 @@ void recovery_operator::replace_ensemble(command_machine& machine, log_records h
   backups_.before_new_ensemble();
   if (survivor) backups_.start_second_ensemble(std::move(*survivor));
   before_new_ensemble_();
-  former_node_ = nodes_.at(1).on_disk.live_snapshot();
+  // An ensemble with higher epochs and no backup looks like a later restore. Only the lease refuses it, and half of the seeds have none.
+  former_node_ = is_ahead || owns_repository() ? nodes_.at(1).on_disk.live_snapshot() : nullptr;
   world_.count(timeline_.empty() ? "ensemble replaced" : "ensemble replaced again");
   nodes_.begin_lineage(std::move(history), machine.created(), nodes_.at(1).file.members);
   for (const auto id : nodes_.ids()) {
