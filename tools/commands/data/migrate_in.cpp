@@ -12,6 +12,7 @@
 #include "cluster/status/commands.hpp"
 #include "cluster/status/wording.hpp"
 #include "persistence/directory/set_aside.hpp"
+#include "persistence/store/disk_space.hpp"
 #include "tools/commands/data/import_writing.hpp"
 #include "tools/commands/data/migrating_machine.hpp"
 #include "tools/commands/data/migration_consent.hpp"
@@ -154,15 +155,21 @@ own_import way_in_run::read_own_files(const zookeeper::server_files& files) cons
 }
 
 void way_in_run::require_space(const own_import& data) const {
-  // The leader's checkpoint may arrive beside the imported one, and LMDB's pages are not full.
-  constexpr std::uint64_t copies = 3;
-  std::uint64_t needed = config().min_free_bytes;
-  for (const auto& row : data.checkpoint.entries) needed += copies * row.value.size();
+  std::uint64_t checkpoint_bytes = 0;
+  for (const auto& row : data.checkpoint.entries) checkpoint_bytes += row.value.size();
   const auto directory = nearest_existing(machine_.node_dir());
-  const auto available = std::filesystem::space(directory).available;
-  if (available < needed)
-    throw usage_error(directory.string() + ": has " + status::size_text(available) + " free, but the node needs " +
-                      status::size_text(needed) + "; free some space, or choose another disk with --set=data-dir=DIR");
+  const auto free_bytes = persistence::measure_volume(directory).free_bytes;
+  auto after_import = health::volumes::single(free_bytes - std::min(free_bytes, checkpoint_bytes));
+  after_import.checkpoint_file_bytes = checkpoint_bytes;
+  const auto allowed = health::disk_budget(config().min_free_bytes).decide({.on = after_import});
+  if (allowed.level == health::state::ok) return;
+  const auto text = directory.string() + ": has " + status::size_text(free_bytes) + " free, but the node needs " +
+                    status::size_text(allowed.shortage.volume_bytes) +
+                    "; free some space, or choose another disk with --set=data-dir=DIR";
+  // The leader's checkpoint may arrive beside the imported one.
+  const bool lacks_room_for_copy = allowed.shortage.cause == health::disk_shortage::kind::no_room_for_copy;
+  if (allowed.level == health::state::critical || lacks_room_for_copy) throw usage_error(text);
+  complain(text);
 }
 
 void way_in_run::print_plan() const {
