@@ -198,6 +198,8 @@ void log_writer::read(wanted_read wanted) {
 void log_writer::begin_reads() {
   while (!reader_busy_ && !reads_.empty()) {
     flush();  // who asks must see what was appended before
+    // The commit actor needs its limit of deletes before the records that the start has not replayed.
+    if (!has_checked_space_) check_space();
     auto next = std::move(reads_.front());
     reads_.pop_front();
     const auto base = log_->state().base;

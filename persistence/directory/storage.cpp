@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/text.hpp"
+#include "cluster/health/disk_budget.hpp"
 #include "cluster/members/history_relation.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
@@ -61,6 +62,16 @@ std::size_t staggered_flush_bytes(const storage_settings& settings) {
 /// Only the record itself proves that the log before it is the committed history. A log that has lost its last write may end in
 /// records that this write had truncated.
 bool holds_commit_point(log_store& log, zxid_t point) { return log.find(std::array{point}, 1).missing.empty(); }
+
+/// A replay does not pace its deletes, so their checkpoint may fit only in a second file. The running node does pace them.
+bool has_room_to_replay(const std::filesystem::path& directory, volume& on) try {
+  const auto state = directory / "state";
+  const auto checkpoint = on.open(state / "data.mdb", medium::mode::read);
+  return !checkpoint ||
+         health::disk_budget::has_room_for_second_file({.free_bytes = on.free_bytes(state)}, checkpoint->size());
+} catch (const storage_error&) {
+  return true;  // Opening the store reports or repairs that.
+}
 
 /// The running node delivers whatever this leaves. A mirror, which has not entered an epoch, replays its log into two trees.
 replayed_log replay_committed(const storage_settings& s, medium& on, log_store& log, tree::database& db) {
@@ -255,7 +266,9 @@ storage open_storage(const storage_settings& s, volume& on) {
                 s.directory.string() + ": was copied from " + found.owner_text() + ", and now belongs to this node");
   if (plan.writes_identity) write_identity(s.directory, s.ensemble, s.self, on);
   if (found.wants_resync) on.move(s.directory / resync_file, {});
-  open_stores_or_heal(s, on, out);
+  auto of_stores = s;
+  of_stores.replays_log = s.replays_log && has_room_to_replay(s.directory, on);
+  open_stores_or_heal(of_stores, on, out);
   complete_small_files(s, on, out);
   load_commit_point(s, on, out);
   if (s.ballast) create_ballast(s.directory, s.min_free_bytes);

@@ -144,19 +144,23 @@ class RunawayClient(SmallVolumes):
         self.assertEqual(self.running(), self.pids)
         self.ensemble.server_log().assert_lacks("the checkpoint waits for disk space")
 
-    def test_a_follower_that_has_missed_a_part_of_a_deleteall_catches_up_at_the_pace_of_its_checkpoints(self):
+    def test_a_follower_that_has_missed_a_part_of_a_deleteall_catches_up_at_the_pace_of_its_checkpoints_even_if_it_is_killed(self):
         self.start(3)
         self.fill_with_scattered_znodes()
         follower = self.ensemble.followers()[-1]
+        znodes = self.ensemble.fresh_metrics(follower)["znode_count"]
         self.ensemble.kill(follower)
         leader = self.ensemble.wait_for_all(set(self.ensemble.nodes) - {follower})
         self.writer = self.client(leader)
-        for parent in range(40):
+        for parent in range(60):
             self.delete_all(self.ensemble.host(leader), "/junk/%d" % parent, "-b", "100")
         missed = self.writer.exists("/junk").pzxid
         self.ensemble.restart(follower)
+        self.ensemble.metrics(follower).wait_until(lambda now: now.get("znode_count", znodes) < znodes - 2000, "the follower deletes")
+        self.ensemble.kill(follower)  # It has logged deletes that it has not applied.
+        self.ensemble.restart(follower)
         self.ensemble.wait_for_all()
-        for parent in range(40, 45):  # These are enough for another checkpoint.
+        for parent in range(60, 65):  # These are enough for another checkpoint.
             self.delete_all(self.ensemble.host(follower), "/junk/%d" % parent, "-b", "100")
         self.ensemble.wait_for_metric(follower, "checkpoint_zxid", at_least=missed)
         self.ensemble.server_log().assert_lacks("the checkpoint waits for disk space")
@@ -206,6 +210,23 @@ class FullVolume(SmallVolumes):
         self.wait_for_space()
         self.ensemble.tool("undelete", "/app", "--config-file=" + self.ensemble.path(1, "node.conf"))
         self.assertEqual([path for path in paths if self.writer.get(path)[0] != b"precious"], [])
+
+    def test_restore_and_recover_warn_if_they_leave_the_disk_nearly_full(self):
+        self.start_with_backups(3)
+        self.wait_for_archive(self.writer.set("/", b"").mzxid)
+
+        def warnings_of(*command):
+            code, _, errors = harness.run(*command, "--yes", "--config-file=" + self.ensemble.path(1, "node.conf"))
+            self.assertEqual(code, 0, errors)
+            return errors
+
+        warning = "so the writes of clients may be refused"
+        self.leave_free(MIN_FREE_MB * MIB * 7 // 8)
+        self.assertIn(warning, warnings_of("restore", "--replace"))
+        self.ensemble.wait_for_all()
+        for node in 2, 3:
+            self.ensemble.kill(node)
+        self.assertIn(warning, warnings_of("recover", "--use=data", "--ignore-lease"))
 
     def test_status_warns_of_a_lack_of_inodes(self):
         self.start(1)
