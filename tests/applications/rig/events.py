@@ -1,7 +1,6 @@
 """What happens to every application. The runner checks the work and the sessions after each event. An event may return a worse outcome."""
 
 import contextlib
-import pathlib
 import re
 import shutil
 import signal
@@ -70,8 +69,11 @@ def rolling_restart(application, work):
     application.servers.rolling_restart()
 
 
-def _logged_refusals(servers):
-    return sum(pathlib.Path(servers.path(node, "log")).read_bytes().count(b"clients cannot write") for node in servers.nodes)
+def _refuses_writes(servers: Troupe) -> bool:
+    """An application that fails over with ephemeral znodes alone meets no refusal, so only a probe shows that the limit still holds."""
+    with raw.RawClient(servers.address(servers.wait_for_leader()), harness.PATIENCE_S, limit_errors=True) as probe:
+        probe.connect()
+        return probe.request(raw.CREATE, raw.create_body("/probe-", b"", SEQUENTIAL))[0] != 0
 
 
 def _outage(application, work, full):
@@ -80,9 +82,8 @@ def _outage(application, work, full):
     servers = application.servers
     with full:
         application.kill(name)
-        refusals = _logged_refusals(servers)
         time.sleep(OUTAGE_S)
-        is_affected = not isinstance(servers, Troupe) or _logged_refusals(servers) > refusals
+        is_affected = not isinstance(servers, Troupe) or _refuses_writes(servers)
         application.check_while_refused()
     if work.resumes():
         _wait_for_successor(application, name)
