@@ -198,6 +198,9 @@ void leader::send_new_leader(learner_progress& learner, std::int64_t now_ms, eff
 /// rule as for the quorum of AckEpoch, discovery_quorum.hpp, for those who come later.)
 ///
 /// A learner that has no vote here may have one under a later leader. A quorum of witnesses proves that there is no such leader.
+///
+/// A quorum is enough for a rebuilt voter too, because its new instance counts only once the bound voters have committed its binding.
+/// Every quorum with a promise of the old instance then includes a voter that has this record, and so the newer history.
 bool leader::needs_witnesses(const learner_progress& learner) const {
   return learner.forgetful() && !learner.witnessed;
 }
@@ -208,7 +211,9 @@ void leader::ask_for_witnesses(learner_progress& learner, std::int64_t now_ms, e
   const bool is_empty = learner.answer.data >= voter_data::blank;
   const auto* why = is_empty ? " was never synchronised (a new or wiped data directory)" : " has copied or older data";
   if (learner.voter)
-    fx.log.push_back("learner " + std::to_string(learner.id) + why + ": it serves once every other voter is present");
+    fx.log.push_back("learner " + std::to_string(learner.id) + why + ": it serves once " +
+                     (is_empty && !is_bound(learner.id) ? "a quorum of the other voters" : "every other voter") +
+                     " is present");
   send_pings(now_ms, fx);
   check_witnesses(now_ms, fx);
 }
@@ -217,8 +222,14 @@ bool leader::has_witnesses(const learner_progress& learner) const {
   const auto has_answered = [&](const learner_progress& witness) {
     return witness.answered_ping >= learner.witness_ping;
   };
-  if (!learner.voter)
-    return quorum_of([&](auto& witness) { return has_answered(witness) && !needs_witnesses(witness); });
+  const auto vouches = [&](const learner_progress& witness) {
+    return has_answered(witness) && !needs_witnesses(witness);
+  };
+  if (!learner.voter) return quorum_of(vouches);
+  if (learner.answer.data >= voter_data::blank && !is_bound(learner.id) && is_bound(self_.id())) {
+    const auto bound = voters_with([&](const auto& witness) { return vouches(witness) && is_bound(witness.id); });
+    if (self_.ensemble().quorum(bound)) return true;
+  }
   std::vector<node_id> forgetful{learner.id};
   for (const auto& member : self_.ensemble().members) {
     if (!self_.ensemble().votes(member.id) || member.id == self_.id() || member.id == learner.id) continue;

@@ -151,6 +151,8 @@ TWO_VOTERS = InstanceSearch(nodes=2, founders=2)
 THREE_VOTERS = InstanceSearch()
 FOUR_VOTERS = InstanceSearch(nodes=4, founders=4, faults=3, max_records=2)
 FIVE_VOTERS = InstanceSearch(nodes=5, founders=5, faults=3, max_records=2)
+# The old machine may take part at any time, which also stands for a promise that it made before its disk was lost.
+REBUILT_OF_FIVE = InstanceSearch(nodes=5, founders=5, faults=1, writes=1, not_assumed=InstanceAssumption.OLD_HALF_MEETS_NO_REPLACEMENTS)
 COPIES = InstanceSearch(fault_kinds=Replacement.COPY)
 EARLIER = InstanceSearch(fault_kinds=Replacement.EMPTY | Replacement.EARLIER, max_records=4)
 MACHINES_RETURN = InstanceSearch(late_return=True, writes=2, max_records=4)
@@ -186,6 +188,7 @@ SAFE = {
     "instances-two": TWO_VOTERS.but(machines=3, elections=2, fault_kinds=EMPTY_OR_COPY),
     "instances-three": THREE_VOTERS.but(faults=3),
     "instances-four": FOUR_VOTERS,
+    "rebuilt-of-five": REBUILT_OF_FIVE,
     "instances-copies": THREE_VOTERS.but(machines=3, fault_kinds=EMPTY_OR_COPY),
     "instances-change": InstanceSearch(founders=2, changes=1, faults=1),
     "empty-callers-three": EMPTY_CALLERS.but(writes=1),
@@ -228,6 +231,8 @@ SAFE_LONG = {
 FAILING = {
     "snapshots-serve": Counterexample(SNAPSHOTS.but(properties=Property.SNAPSHOTS_WAIT), "snapshots serve"),
     "earlier-directory-rejoins": Counterexample(EARLIER.but(properties=InstanceProperty.NEVER_REJOINS), "has rejoined"),
+    "rebuilt-voter-joins": Counterexample(REBUILT_OF_FIVE.but(properties=InstanceProperty.NEEDS_EVERY_WITNESS), "has admitted"),
+    "without-binding-the-rebuilt": Counterexample(REBUILT_OF_FIVE.but(left_out=InstanceSafeguard.BOUND_COMMIT), "is lost"),
     "old-early-newcomers": Counterexample(ROW_1.but(old_rule=True, properties=Property.ONE_HISTORY),
                                           r"node [45] enters epoch \d as leader of \{1 2 3 4 5\}.*two histories serve"),
     "old-stale-file": Counterexample(ROW_2.but(old_rule=True, properties=Property.NO_DELETION),

@@ -41,6 +41,7 @@ byte elections, writes, changes, faults;
 #define NO_LOST_WRITE 1
 #define ONE_HISTORY 2
 #define NEVER_REJOINS 16  /* must be violated: a retired directory is bound again, and commits */
+#define NEEDS_EVERY_WITNESS 32  /* must be violated: a rebuilt voter is synchronized while another voter is absent */
 #define NO_PROGRESS 8  /* must be violated: some run uses up the bounds and still commits */
 
 #define ASSUMED(which) (!(not_assumed & (which)))
@@ -224,7 +225,8 @@ inline apply_rule() {
               (ALL_PRESENT && (!QUORUM_OF_EITHER(forgetful) || (!blank && UNBOUND_MAY_DECIDE))))
   :: step == WITNESS ->  /* leader::has_witnesses */
     WHEN(APPLIES(BOUND_WITNESSES), forgetful = forgetful | UNBOUND & ~BIT(self));
-    passes = (HAS(VOTERS, other) -> ALL_PRESENT && !QUORUM_OF_EITHER(forgetful) : QUORUM(present & ~forgetful))
+    passes = (HAS(VOTERS, other) -> ALL_PRESENT && !QUORUM_OF_EITHER(forgetful) : QUORUM(present & ~forgetful));
+    WHEN(HAS(blank & ~bound, other) && HAS(bound, self) && QUORUM(bound & ~forgetful), passes = true)
   :: step == COMMIT ->  /* leader::has_bound_quorum */
     passes = (QUORUM(present) &&
               (!APPLIES(BOUND_COMMIT) || QUORUM(bound) ||
@@ -292,6 +294,8 @@ inline lead_new_epoch() {
 inline witness() {
   printf("%d%c has the witnesses ", NAME(other));
   print_machines(present & ~BIT(other));
+  WHEN(CHECKED(NEEDS_EVERY_WITNESS) && HAS(VOTERS, other) && !ALL_PRESENT,
+       printf("VIOLATION: a quorum has admitted a rebuilt voter\n"); assert(false));
   EACH(i, present & ~BIT(self), promise(i, LEADER.current));
   synchronize(other)
 }

@@ -19,6 +19,17 @@ class Repairs(EditScenario):
         self.roll_out(ensemble, [1, 2, 4])
         self.assert_survives(ensemble, 1)
 
+    def test_one_of_five_voters_is_rebuilt_while_another_is_down(self):
+        ensemble = self.ensemble_with_data(size=5)
+        ensemble.kill(5)
+        ensemble.wipe(4)
+        ensemble.up(4)
+        ensemble.kill(3)
+        ensemble.nodes = [1, 2, 4]
+        ensemble.up()
+        self.create(ensemble, "/app/after")
+        self.assert_children(ensemble, "/app", ["before", "after"])
+
     def test_a_dead_machine_is_replaced_by_one_with_its_id_and_a_new_address(self):
         ensemble = self.reconfigured_ensemble()
         ensemble.kill(3)
