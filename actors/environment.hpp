@@ -33,6 +33,8 @@ class environment {
   virtual void mark_level(level_t) const {}
   /// This node ends because of its data: for its next start.
   virtual void note_damage(persistence::damage) const {}
+  /// The next start sets the data aside, as the file `resync` asks for.
+  virtual void request_resync() const {}
   /// Who belongs to the ensemble from now on: for the next start.
   virtual void note_members(const zab::membership&) const {}
   /// This node has entered its first epoch since its start: it is not new any more, nor are its files an older copy.

@@ -40,12 +40,12 @@ using broadcast_inbox =
               health::node_health, msg::progress_wanted, mirror::tail_answers, msg::take_over, msg::checkpointer_alive,
               msg::listed_members, msg::tick>;
 
-using commit_inbox =
-    io::inbox<request_batch, msg::requeued, msg::local, msg::turn, msg::expired, msg::replaced, msg::peer_release,
-              msg::members, msg::checkpoint_accepted, msg::states_wanted, msg::read_past_records, msg::past_records,
-              msg::committed_wanted, msg::progress_wanted, commit::kerberos_step, commit::mirror_order,
-              commit::settings, msg::outcome, msg::report, msg::tenant_limits, msg::checkpoint_wanted,
-              msg::delete_limit, msg::free_memory, msg::install, msg::members_files, msg::export_probe, msg::tick>;
+using commit_inbox = io::inbox<request_batch, msg::requeued, msg::local, msg::turn, msg::expired, msg::replaced,
+                               msg::peer_release, msg::members, msg::checkpoint_accepted, msg::states_wanted,
+                               msg::read_past_records, msg::past_records, msg::committed_wanted, msg::progress_wanted,
+                               commit::kerberos_step, commit::mirror_order, commit::settings, msg::outcome, msg::report,
+                               msg::tenant_limits, msg::checkpoint_wanted, msg::delete_limit, msg::free_memory,
+                               msg::install, msg::members_files, msg::listed_members, msg::export_probe, msg::tick>;
 
 using tracker_inbox =
     io::inbox<msg::session_changes, msg::touched, msg::report, msg::role, msg::session_grace, msg::expiry_paused>;

@@ -42,6 +42,9 @@ struct Hello {
   moreProofs @14 :List(Data);  # like `proof`, by the acceptor's other secrets. The dialer answers with a secret that both have
   membersVersion @15 :Int64;  # of the speaker's membership
   expectedAt @16 :Text;    # of an acceptor that refuses a new data directory: the member's address, which it dials instead
+  ranAlone @17 :Bool;      # the speaker's ensemble is a single node, and its file lists the peer: another ensemble id is no refusal
+  answersProbes @18 :Bool; # the speaker knows `probed`
+  probed @19 :UInt64;      # of a dialer that is connected to this instance already: that instance only answers, and keeps the connection
 }
 
 struct Proof {

@@ -60,6 +60,7 @@ struct LinkReport {
   lossPercent @4 :UInt8;
   echoUs @5 :Int64;
   problem @6 :Text;
+  callsFrom @7 :Text;
 }
 
 struct ReportedMemory {
@@ -147,6 +148,7 @@ struct NodeReport {
   diskShortage @67 :UInt8;
   diskPlace @68 :UInt8;
   diskVolumeBytes @69 :UInt64;  # the size that the manual advises for its tree; 0: unknown
+  rivals @70 :List(UInt8);
 }
 
 struct StatusMember {

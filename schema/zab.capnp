@@ -159,6 +159,16 @@ struct Pong {
   receiving @6 :Bool;          # a long message of the leader is arriving
   unreached @7 :Data;          # ids of the voters to which the speaker has no connection
   memories @8 :List(MemberMemory);  # after a ping whose list differs from the speaker's
+  tree @9 :OwnTree;            # in epoch 0, from a node that has run alone; `digestZxid` is the end of its log
+}
+
+struct OwnTree {
+  # cluster/zab/own_trees.hpp
+  ensembleId @0 :UInt64;
+  hasGrown @1 :Bool;
+  currentEpoch @2 :UInt32;
+  lastWrite @3 :Int64;
+  epochs @4 :Text;
 }
 
 struct Health {

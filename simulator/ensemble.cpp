@@ -239,6 +239,9 @@ class ensemble::virtual_environment final : public environment {
   void mark_level(level_t level) const override {
     watch().watching(node_, [&] { directory_.mark_level(level); });
   }
+  void request_resync() const override {
+    watch().watching(node_, [&] { directory_.request_resync(); });
+  }
   void note_members(const zab::membership& now) const override {
     watch().watching(node_, [&] { directory_.note_members(now); });
   }
@@ -490,7 +493,8 @@ void ensemble::start(node_id id) {
   auto links = links_of(file, config, opened, files);
   if (links.fresh) config.fenced_by = 0;
   links.timeout_ms = world_.set.link_timeout_ms;
-  n.port.emplace(std::move(links), file, n.host, world_.now_ms());
+  n.port.emplace(
+      std::move(links), file, [this, id] { return config_of(id); }, n.host, world_.now_ms());
   n.decides_alone = plan.storage.decides_alone;
   make_actors(n, config, std::move(opened));
   network_->node_started(id);
@@ -659,6 +663,7 @@ void ensemble::resume_checkpoint(node_id id) {
 void ensemble::reload(node_id id) {
   if (!at(id).up) return;
   at(id).inboxes.broadcast.send(listed_members_of(config_of(id)));
+  at(id).inboxes.commit.send(listed_members_of(config_of(id)));
   at(id).inboxes.status.send(listed_members_of(config_of(id)));
 }
 
@@ -906,7 +911,7 @@ void ensemble::on_fatal(node& n, const msg::fatal& fatal) {
   n.dying = why;
   world_.trace([&] { return "node " + std::to_string(n.id) + " stops: " + why; });
   world_.count("node stopped itself");
-  if (is_stray(n.id) && damage == persistence::damage::beyond_mending)
+  if (is_stray(n.id) && (damage == persistence::damage::beyond_mending || fatal.restarts))
     world_.count("stray gave way");
   else if (damage == persistence::damage::superseded)
     world_.count("outdated data gave way to a snapshot");

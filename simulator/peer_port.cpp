@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/config/listen_addresses.hpp"
+#include "actors/node/startup.hpp"
 
 namespace troupe::sim {
 
@@ -21,10 +22,20 @@ peer::options with_scaled_timeouts(peer::options own) {
 
 }  // namespace
 
-peer_port::peer_port(peer::options own, node_config file, const std::string& host, std::int64_t now_ms)
-    : rules_(with_scaled_timeouts(std::move(own)), now_ms),
+peer_port::peer_port(peer::options own, node_config file, std::function<node_config()> read_file,
+                     const std::string& host, std::int64_t now_ms)
+    : rules_(with_file_reader(with_scaled_timeouts(std::move(own)), std::move(read_file)), now_ms),
       file_(std::move(file)),
       listening_{host, file_.peer_address.value_or(endpoint{}).port} {}
+
+/// The name of a simulated machine is its IP address too.
+peer::options peer_port::with_file_reader(peer::options own, std::function<node_config()> read_file) {
+  own.ask_file = [this, read_file = std::move(read_file)](const peer::member& applied) {
+    const auto resolve = [](const endpoint& where) { return std::vector{where.host}; };
+    edited_hosts_.push_back(actors::edited_host_in(read_file(), applied, resolve));
+  };
+  return own;
+}
 
 std::vector<node_id> peer_port::on_members(const zab::membership& now, std::int64_t now_ms) {
   const auto wanted = wanted_peer_address(file_, now);
@@ -50,7 +61,9 @@ bool peer_port::dials(const peer_port& other, std::int64_t now_ms) {
 
 bool peer_port::greet(peer_port& acceptor, std::int64_t now_ms) {
   peer::handshake ours{.dialed = acceptor.file_.id, .dialed_at = dialed_at_};
-  peer::handshake theirs;
+  peer::handshake theirs{.peer_address = listening_.text()};
+  for (auto& found : std::exchange(acceptor.edited_hosts_, {}))
+    acceptor.rules_.on_edited_host(std::move(found), now_ms);
   const auto heard = acceptor.rules_.on_hello(theirs, rules_.first_hello(ours), now_ms);
   if (!refuses(heard, theirs)) acceptor.join(theirs);
   if (!heard.reply) return !refuses(heard, theirs);

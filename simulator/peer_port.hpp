@@ -2,6 +2,7 @@
 /// Runs the real rules of actors/peer without sockets. The delays of the simulated network take the place of their back-off.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -17,7 +18,9 @@ namespace troupe::sim {
 class peer_port {
  public:
   /// `file`: the configuration as it was read. `host`: the machine, whose other addresses the node cannot open.
-  peer_port(peer::options, node_config file, const std::string& host, std::int64_t now_ms);
+  /// `read_file`: the configuration as it is on disk now.
+  peer_port(peer::options, node_config file, std::function<node_config()> read_file, const std::string& host,
+            std::int64_t now_ms);
 
   /// Returns the peers whose connections are to be closed.
   std::vector<node_id> on_members(const zab::membership&, std::int64_t now_ms);
@@ -38,6 +41,7 @@ class peer_port {
   const std::set<std::string>& used_hosts() const { return used_hosts_; }
 
  private:
+  peer::options with_file_reader(peer::options, std::function<node_config()> read_file);
   bool dials(const peer_port&, std::int64_t now_ms);
   bool greet(peer_port& acceptor, std::int64_t now_ms);
   void join(const peer::handshake&);
@@ -51,6 +55,7 @@ class peer_port {
   std::map<node_id, peer::handshake> accepted_;
   std::set<std::string> used_hosts_;
   std::set<node_id> foreign_;
+  std::vector<peer::edited_host> edited_hosts_;  ///< they arrive before the next call
 };
 
 }  // namespace troupe::sim

@@ -53,6 +53,7 @@ class peer_contacts {
     status::segment_totals segments{};
     endpoint expects_us_at{};          ///< with `problem`: peer::hello_result::expects_us_at
     status::connection_cause cause{};  ///< of `problem`
+    std::string calls_from{};          ///< status::link_report::calls_from
   };
 
   void set_handshake(node_id peer, level_t known_level, const endpoint& clients) {
@@ -65,6 +66,10 @@ class peer_contacts {
     contacts_[peer].problem = problem;
     contacts_[peer].cause = cause;
     contacts_[peer].expects_us_at = expects_us_at;
+  }
+  void set_calls_from(node_id peer, const std::string& host) {
+    const std::lock_guard lock(mutex_);
+    contacts_[peer].calls_from = host;
   }
   void add_segments(node_id peer, const status::segment_totals& more) {
     const std::lock_guard lock(mutex_);

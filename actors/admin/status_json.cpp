@@ -80,7 +80,7 @@ status_value node_value(const status::ensemble_view& view, const status::node_en
   to["id"] = node.id;
   to["member"] = member == nullptr ? "none" : member->observer ? "observer" : "voter";
   to["peer_address"] = address_value(member != nullptr ? member->address : endpoint{});
-  to["client_address"] = address_value(node.client_address);
+  to["client_address"] = address_value(view.client_address_of(node));
   to["connected"] = node.connected;
   to["connection_problem"] = null_if_empty(node.connection_problem);
   to["changed_ms"] = null_if_zero(node.changed_ms);

@@ -256,8 +256,9 @@ void broadcast_actor::dispatch() {
       env_.note_members(*e.members);
       to_.supervisor.send(msg::members{*e.members});
     }
+    if (e.resyncs) env_.request_resync();
     const auto damage = e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none;
-    to_.supervisor.send(msg::fatal{.why = *e.fatal, .damage = damage, .cause = e.fatal_cause});
+    to_.supervisor.send(msg::fatal{.why = *e.fatal, .damage = damage, .restarts = e.resyncs, .cause = e.fatal_cause});
     e.clear();
     return;
   }

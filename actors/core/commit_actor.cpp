@@ -73,6 +73,7 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::replaced>& m) { in_order([this, m] { on_replaced(std::move(m->database)); }); },
       [this](boxed<msg::peer_release>& m) { on_release(*m); },
       [this](boxed<msg::members>& m) { in_order([this, m] { on_members(m->now); }); },
+      [this](boxed<msg::listed_members>& m) { in_order([this, m] { on_file(m->members); }); },
       [this](boxed<msg::members_files>& m) { in_order([this, m] { follow_files(*m); }); },
       [this](boxed<msg::checkpoint_accepted>&) {
         checkpoints_.written();
@@ -389,11 +390,20 @@ void commit_actor::on_members(const zab::membership& now) {
   for (auto& m : now.members) ids.push_back(m.id);
   releases_.set_members(ids);
   stats_.voters = now.voters();
-  // Scripts stop the nodes that `conf` no longer lists, and a change needs those until its second record.
-  if (now.former.empty())
-    stats_.members.set(members::with_listed_ports(now, settings_.processor.listed_members), settings_.processor.self);
+  show_members();
   raise_level();
   dispatch();
+}
+
+void commit_actor::on_file(const zab::membership& file) {
+  processor_.on_file(file);
+  show_members();
+}
+
+void commit_actor::show_members() {
+  const auto now = processor_.members_as_listed();
+  // Scripts stop the nodes that `conf` no longer lists, and a change needs those until its second record.
+  if (!now.members.empty() && now.former.empty()) stats_.members.set(now, settings_.processor.self);
 }
 
 void commit_actor::follow_files(const msg::members_files& files) {

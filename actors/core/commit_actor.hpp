@@ -117,6 +117,8 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void probe_zookeeper();
   void on_release(const msg::peer_release&);
   void on_members(const zab::membership&);
+  void on_file(const zab::membership&);
+  void show_members();
   void follow_files(const msg::members_files&);
   void raise_level();     ///< if we lead, and everybody allows it
   void found_ensemble();  ///< if we lead, and it has no identity

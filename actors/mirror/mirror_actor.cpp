@@ -267,6 +267,7 @@ void recopy_if_requested(const node_config& config) {
 
 std::optional<mirror_start> mirror_start_of(const node_config& config, persistence::storage& storage) {
   auto log = persistence::state_of(storage);
+  log.last_client_write.reset();  // The mirror does not keep it up to date until the cut-over.
   auto found = mirror::read_note(config.data_dir, persistence::system_medium());
   if (!found && config.mirrors() && is_restored_after_cut_over(config, *storage.database)) {
     found = mirror::note{.taken_over = true};

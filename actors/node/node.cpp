@@ -95,16 +95,11 @@ bool dials_names(const peer::options& o) {
 }
 
 /// It blocks while a name is resolved.
-peer::edited_host edited_host_in(const node_config& on_disk, const peer::member& applied) {
-  peer::edited_host found{applied.id};
-  const auto listed = on_disk.membership();
-  const auto* entry = listed.find(applied.id);
-  if (entry == nullptr || !zab::names_host(entry->address) || entry->address == endpoint{applied.host, applied.port})
-    return found;
-  found.host = entry->address.host;
-  for (const auto& [address, size] : resolve_host(found.host, entry->address.port, false).addresses)
-    found.ips.push_back(io::name_of(address).address);
-  return found;
+std::vector<std::string> ips_of(const endpoint& where) {
+  std::vector<std::string> ips;
+  for (const auto& [address, size] : resolve_host(where.host, where.port, false).addresses)
+    ips.push_back(io::name_of(address).address);
+  return ips;
 }
 
 /// The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system would wait
@@ -236,7 +231,8 @@ class node_process {
   void spawn_ports(node_ports& ports, peer::options links, node_tls& tls, reloader& reload) {
     links.boot = env_.random_number();
     links.ask_file = [this, &reload](const peer::member& applied) {
-      reload.inspect([to = all_.links, applied](const node_config& fresh) { to.send(edited_host_in(fresh, applied)); });
+      reload.inspect(
+          [to = all_.links, applied](const node_config& fresh) { to.send(edited_host_in(fresh, applied, ips_of)); });
     };
     if (const auto secrets = link_secrets_of(config_); !secrets.empty()) {
       links.secret = secrets.front();
@@ -343,6 +339,7 @@ class node_process {
                {"limits", "max-client-connections", "max-outstanding", "slow-request"});
     const auto send_members = [this](const node_config& fresh) {
       all_.broadcast.send(listed_members_of(fresh));
+      all_.commit.send(listed_members_of(fresh));
       all_.status.send(listed_members_of(fresh));
     };
     reload.add("the list of members", send_members, {"members-from-file"});

@@ -2,12 +2,12 @@
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/zab/own_trees.hpp"
 #include "persistence/backup/operations/local_directories.hpp"
 #include "persistence/backup/operations/recovery.hpp"
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
-#include "schema/flat_message.hpp"
 
 namespace troupe::actors {
 
@@ -17,20 +17,6 @@ class logging_machine final : public backup::local_directories {
  public:
   void warn(const std::string& text) override { spdlog::warn(text); }
 };
-
-/// Sessions, feature levels, the founding record and expired znodes are not writes of a client.
-bool is_client_write(const log_record& record) {
-  wire::flat_message message(record.payload);
-  const auto transaction = message.get<wire::Transaction>();
-  bool writes = false;
-  for (const auto change : transaction.getChanges()) {
-    const bool is_expiry =
-        transaction.getSession() == 0 && change.getOp() == static_cast<std::int32_t>(zk::op::delete_container);
-    writes |=
-        !(is_expiry || change.isCheck() || change.isOpenSession() || change.isCloseSession() || change.isRaiseLevel());
-  }
-  return writes;
-}
 
 /// Only a transaction log that reaches back to the first start proves that. Imported data has no such log.
 bool no_client_wrote(const persistence::directory_state& found, persistence::volume& disk,
@@ -42,7 +28,7 @@ bool no_client_wrote(const persistence::directory_state& found, persistence::vol
   if (files.first() != beginning || files.checkpoint() > files.last()) return false;
   auto checked = beginning;
   files.for_each_record(beginning, [&](const log_record& record) {
-    if (is_client_write(record)) return false;
+    if (zab::is_client_write(record)) return false;
     checked = record.zxid;
     return true;
   });

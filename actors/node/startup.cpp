@@ -59,7 +59,7 @@ bool leaves_standalone(const node_config& file, const persistence::directory_sta
   if (file.membership().quorum({file.id}) || !found.has_log || !found.has_checkpoint || found.wants_resync)
     return false;
   const auto& members = *found.members;
-  if (found.mark->is_lone_clone()) return !members || (members->version == 0 && members->members.size() == 1);
+  if (found.mark->is_lone_clone()) return !members || members->is_single();
   // Every start with other voters writes the origin, and only a standalone start gives unmarked data a history file.
   if (members || *found.origin || !found.mark->empty() || *found.mirror) return false;
   const auto owner = found.owner.or_if_corrupt({});
@@ -93,6 +93,15 @@ zab::membership addresses_in_file(const node_config& file, const node_config& co
   auto listed = file.membership();
   listed.moved = config.moved;
   return listed;
+}
+
+peer::edited_host edited_host_in(const node_config& on_disk, const peer::member& applied,
+                                 const std::function<std::vector<std::string>(const endpoint&)>& resolve) {
+  const auto listed = on_disk.membership();
+  const auto* entry = listed.find(applied.id);
+  if (entry == nullptr || !zab::names_host(entry->address) || entry->address == endpoint{applied.host, applied.port})
+    return {applied.id};
+  return {applied.id, entry->address.host, resolve(entry->address)};
 }
 
 persistence::storage_settings storage_of(const node_config& c) {

@@ -2,6 +2,10 @@
 /// What a starting node concludes from its configuration file and its data directory. The simulator starts its nodes by
 /// the same functions, on its own medium.
 
+#include <functional>
+#include <string>
+#include <vector>
+
 #include "actors/config/configuration.hpp"
 #include "actors/peer/options.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -39,6 +43,10 @@ start_plan plan_start(node_config file, const persistence::directory_state&, con
 
 /// The members in `file`, marked as moved if `plan_start` has found that for `config`.
 zab::membership addresses_in_file(const node_config& file, const node_config& config);
+
+/// The answer to peer::options::ask_file.
+peer::edited_host edited_host_in(const node_config& on_disk, const peer::member& applied,
+                                 const std::function<std::vector<std::string>(const endpoint&)>& resolve);
 
 persistence::storage_settings storage_of(const node_config&);
 

@@ -189,7 +189,10 @@ void status_actor::add_links(status::local_state& local, const std::bitset<256>&
         contact.known_level < level_since("Hello.version: accepts the frames of status.capnp"))
       links_[member.id].on_report(config_.id, {}, local.own.sent_us);
     auto link = links_[member.id].measure(member.id, connected.test(member.id), contact.segments, local.own.sent_us);
-    if (!link.connected) link.problem = contact.problem;
+    if (link.connected)
+      link.calls_from = contact.calls_from;
+    else
+      link.problem = contact.problem;
     if (contact.expects_us_at.port != 0 && !local.own.has_leader()) local.own.expected_at = contact.expects_us_at;
     local.own.links.push_back(std::move(link));
   }

@@ -43,6 +43,7 @@ class system_environment final : public environment {
   void release_memory() const override { release_free_memory(); }
   void mark_level(level_t level) const override { persistence::mark_level(data_dir_, level, medium_); }
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
+  void request_resync() const override { medium_.replace(data_dir_ / persistence::resync_file, ""); }
   void note_members(const zab::membership& now) const override {
     persistence::write_known_members(data_dir_, now, listed_, medium_);
   }

@@ -73,7 +73,7 @@ bool peer_links::watch(link& l, std::uint32_t events) {
 /// While a name cannot be resolved, the peer is dialed where it was last.
 void peer_links::dial(node_id id, std::int64_t now_ms) {
   auto& peer = peers_[id];
-  if (peer.up || peer.dialling) return;
+  if (peer.dialling || (peer.up && !rules_.doubts_address(id))) return;
   if (peer.resolving) {
     if (!peer.target_name().addresses.empty()) connect_to(peer, {});
     return;
@@ -90,7 +90,7 @@ void peer_links::dial(node_id id, std::int64_t now_ms) {
 void peer_links::connect_to(peer_state& peer, const io::resolved& found) {
   auto& name = peer.target_name();
   if (!found.addresses.empty()) name.addresses = found.addresses;
-  if (peer.up || peer.dialling) return;
+  if (peer.dialling || (peer.up && !rules_.doubts_address(peer.target.id))) return;
   const bool without_tls = std::exchange(peer.dial_open, false);
   const auto address = fmt::format("{}:{}", peer.target.host, peer.target.port);
   if (name.addresses.empty()) return on_failed(peer.target.id, address, found.error);
@@ -149,7 +149,7 @@ void peer_links::drop(link& l, const std::string& why, bool expected, status::co
   l.fd.reset();
   if (was == link::phase::up)
     on_lost(l, why, expected);
-  else if (!l.command_answered)
+  else if (!l.command_answered && !l.greeting.said.is_probe)
     on_failed(l.peer, l.greeting.peer_address, why, cause);
   auto it = std::find_if(links_.begin(), links_.end(), [&](auto& o) { return o.get() == &l; });
   gone_.push_back(std::move(*it));
@@ -181,8 +181,12 @@ void peer_links::on_failed(node_id dialed, const std::string& address, const std
     ++stats_.links_refused;
   } else {
     peers_[dialed].dialling = nullptr;
-    stats_.contacts.set_problem(dialed, why, cause);
     rules_.dials().on_dial_failed(dialed, loop_.now_ms());
+    if (peers_[dialed].up) {
+      stats_.contacts.set_calls_from(dialed, rules_.on_probe_ended(dialed, loop_.now_ms()));
+      return;
+    }
+    stats_.contacts.set_problem(dialed, why, cause);
   }
   if (!problems_.is_news(dialed, why, loop_.now_ms())) return;
   const auto what =

@@ -9,6 +9,7 @@
 
 #include "actors/peer/admission.hpp"
 #include "cluster/members/membership.hpp"
+#include "cluster/zab/own_trees.hpp"
 #include "schema/link.capnp.h"
 
 namespace troupe::peer {
@@ -69,6 +70,11 @@ std::string mark_in(const std::string& full, const std::string& name) {
   return full.starts_with(begin) ? full.substr(begin.size()) : "";
 }
 
+/// The introductions then decide which tree stays (cluster/zab/own_trees.hpp).
+bool is_single_that_lists(const options& o, node_id peer) {
+  return zab::lone_member(o.membership) != 0 && find_member(o.configured, peer) != nullptr;
+}
+
 wire::Hello::Builder fill_hello(capnp::MallocMessageBuilder& message, const options& o, const std::string& mark,
                                 node_id to, level_t level, const secret_words& secret) {
   auto h = message.initRoot<wire::Hello>();
@@ -83,6 +89,8 @@ wire::Hello::Builder fill_hello(capnp::MallocMessageBuilder& message, const opti
   h.setFrom(o.self);
   h.setTo(to);
   h.setBoot(o.boot);
+  h.setRanAlone(is_single_that_lists(o, to));
+  h.setAnswersProbes(true);
   if (o.clients.port != 0) h.setClients(o.clients.text().c_str());
   if (!secret.challenge.empty()) h.setChallenge(data_of(secret.challenge));
   if (!secret.proof.empty()) h.setProof(data_of(secret.proof));
@@ -117,7 +125,8 @@ void check_ensemble(const options& o, wire::Hello::Reader h, hello_result& out) 
       out.refuse_for_mark();
     else
       out.error = names;
-  } else if (o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id) {
+  } else if (o.ensemble_id != 0 && h.getEnsembleId() != 0 && h.getEnsembleId() != o.ensemble_id && !h.getRanAlone() &&
+             !is_single_that_lists(o, h.getFrom())) {
     out.another_ensemble = true;
     out.cause = status::connection_cause::other_ensemble_id;
     out.error = zab::another_ensemble(h.getFrom(), h.getEnsembleId(), o.ensemble_id);
@@ -131,9 +140,10 @@ void hello_result::refuse_for_mark() {
   cause = ensemble_id == 0 ? status::connection_cause::unserved_restore_id : status::connection_cause::other_restore_id;
 }
 
-shared_bytes make_hello(const options& o, node_id to, level_t level, const secret_words& secret) {
+shared_bytes make_hello(const options& o, node_id to, level_t level, const secret_words& secret,
+                        zab::instance_id probed) {
   capnp::MallocMessageBuilder message;
-  fill_hello(message, o, o.mark, to, level, secret);
+  fill_hello(message, o, o.mark, to, level, secret).setProbed(probed);
   return flat(message);
 }
 
@@ -189,6 +199,9 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     out.ensemble = h.getOldest();
     out.secret = {text_of(h.getChallenge()), text_of(h.getProof())};
     for (const auto proof : h.getMoreProofs()) out.secret.more_proofs.push_back(text_of(proof));
+    out.answers_probes = h.getAnswersProbes();
+    out.is_probe = out.error.empty() && h.getProbed() != 0 && h.getProbed() == o.instance;
+    if (out.is_probe) out.error = "has only checked the address of this node";
     if (!out.error.empty()) return;
     out.peer_too_old = h.getVersion() < level;
     out.we_too_old = h.getOldest() > o.release.known;

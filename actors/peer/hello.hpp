@@ -18,7 +18,9 @@ struct secret_words {
 };
 
 /// A restored ensemble goes by its name and its mark. `level`: of the ensemble, as we know it.
-shared_bytes make_hello(const options&, node_id to, level_t level = first_level, const secret_words& = {});
+/// `probed`: the instance of that node to which this node is connected already.
+shared_bytes make_hello(const options&, node_id to, level_t level = first_level, const secret_words& = {},
+                        zab::instance_id probed = 0);
 
 /// Who says this, if it is a Hello to us of another node of our ensemble; otherwise `error` says what is wrong.
 struct hello_result {
@@ -43,11 +45,13 @@ struct hello_result {
   endpoint expected_at{};    ///< likewise, this node refuses the peer
   std::uint64_t ensemble_id = 0;
   status::connection_cause cause{};  ///< of `error`
+  bool answers_probes = false;
+  bool is_probe = false;  ///< the dialer is connected to this node already, and only checks its address
 
   void refuse_for_mark();
   /// A dialer that is refused for one of these reasons gets our Hello all the same, so that it can log the reason, too.
   bool refusal_is_answered() const {
-    return peer_too_old || another_mark || another_ensemble || wrong_id || expected_at.port != 0;
+    return peer_too_old || another_mark || another_ensemble || wrong_id || expected_at.port != 0 || is_probe;
   }
 };
 hello_result check_hello(const options&, const shared_bytes& body, level_t level = first_level);

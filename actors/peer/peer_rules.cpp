@@ -57,6 +57,15 @@ endpoint expected_address(const options& own, const hello_result& peer) {
   return {dialed->host, dialed->port};
 }
 
+std::string host_of(const std::string& address) { return address.substr(0, address.rfind(':')); }
+
+/// A machine with several addresses may call from another one than that at which it serves.
+bool is_at_host(const edited_host& edited, const std::string& peer_address, const std::string& client_host) {
+  const auto source = host_of(peer_address);
+  return client_host == edited.host ||
+         std::ranges::any_of(edited.ips, [&](const auto& ip) { return ip == source || ip == client_host; });
+}
+
 const std::string* secret_of_acceptor(const options& own, const handshake& state) {
   const auto& theirs = state.said.secret;
   auto proofs = theirs.more_proofs;
@@ -77,7 +86,8 @@ void peer_rules::on_members(const zab::membership& now, std::int64_t now_ms) {
 
 shared_bytes peer_rules::first_hello(handshake& state) const {
   if (!options_.secret.empty()) state.challenge = draw_challenge();
-  return make_hello(options_, state.dialed, options_.ensemble_level, {state.challenge, {}});
+  if (doubts_address(state.dialed)) state.probed = connected_.at(state.dialed).instance;
+  return make_hello(options_, state.dialed, options_.ensemble_level, {state.challenge, {}}, state.probed);
 }
 
 handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, std::int64_t now_ms) {
@@ -95,7 +105,7 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
     step.reply = {kind::proof, make_proof(proof)};
     return step;
   }
-  if (!step.error.empty()) ask_file_about(state, now_ms);
+  if (!step.error.empty() && said.error.empty()) ask_file_about(said.from, now_ms);
   if (!step.error.empty() && !said.refusal_is_answered()) return step;
   secret_words ours;
   if (has_secret && !said.wrong_id) {
@@ -110,7 +120,7 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
   return step;
 }
 
-handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& body) const {
+handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& body, std::int64_t now_ms) const {
   const auto& said = state.said;
   const proving how{true, said.from, options_.self, state.challenge, said.secret.challenge};
   if (proven_secret(options_, how, {read_proof(options_, body)}) == nullptr)
@@ -118,7 +128,7 @@ handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& 
   // Another instance may have connected since the Hello.
   const auto present = connected_.find(said.from);
   const bool is_contested = present != connected_.end() && present->second.instance != said.instance;
-  const auto error = is_contested ? instance_objection(state) : "";
+  const auto error = is_contested ? instance_objection(state, now_ms) : "";
   return {error.empty() ? outcome::accepted : outcome::refused, error};
 }
 
@@ -133,7 +143,8 @@ bool peer_rules::is_fenced_by(const handshake& refused, std::int64_t now_ms) {
 }
 
 void peer_rules::on_connected(const handshake& done) {
-  connected_[done.said.from] = {done.said.instance, done.peer_address};
+  connected_[done.said.from] = {done.said.instance, done.peer_address, done.said.answers_probes,
+                                done.said.clients.host};
   dialer_.on_connected(done.said.from);
 }
 
@@ -154,7 +165,7 @@ std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
   if (auto error = secret_objection(state); !error.empty()) return error;
   const auto of_address = address_objection(state, now_ms);
   if (auto error = joining_objection(state, now_ms); !error.empty()) return error;
-  const auto of_instance = instance_objection(state);
+  const auto of_instance = instance_objection(state, now_ms);
   return of_instance.empty() ? of_address : of_instance;
 }
 
@@ -163,12 +174,34 @@ bool peer_rules::is_replaced(const handshake& open) const {
          (options_.instances.is_retired(open.said.instance) && is_misplaced(open.said));
 }
 
+bool peer_rules::has_answered_at_address(node_id id, zab::instance_id instance) const {
+  const auto found = answers_.find(id);
+  return found != answers_.end() && found->second.instance == instance &&
+         std::ranges::count(options_.members, found->second.address) != 0;
+}
+
+/// Only where files are followed can a voter join from any address. An earlier release would take the dial for a new connection.
+bool peer_rules::doubts_address(node_id id) const {
+  const auto present = connected_.find(id);
+  if (!options_.membership.from_file || present == connected_.end() || !present->second.answers_probes) return false;
+  return options_.membership.votes(id) && zab::names_host(options_.membership.find(id)->address) &&
+         !has_answered_at_address(id, present->second.instance);
+}
+
+std::string peer_rules::on_probe_ended(node_id id, std::int64_t now_ms) {
+  if (!doubts_address(id)) return {};
+  ask_file_about(id, now_ms);
+  const auto& present = connected_.at(id);
+  const auto* edited = edited_host_of(id, now_ms);
+  return edited != nullptr && is_at_host(*edited, present.address, present.client_host) ? "" : host_of(present.address);
+}
+
 /// A refused caller tries again at once, and by then the answer has arrived.
-void peer_rules::ask_file_about(const handshake& refused, std::int64_t now_ms) {
-  const auto* applied = find_member(options_.members, refused.said.from);
-  if (!options_.membership.from_file || applied == nullptr || !refused.said.error.empty()) return;
-  auto& reading = readings_[applied->id];
-  if (connected_.contains(applied->id) || now_ms < reading.ask_again_ms) return;
+void peer_rules::ask_file_about(node_id id, std::int64_t now_ms) {
+  const auto* applied = find_member(options_.members, id);
+  if (!options_.membership.from_file || applied == nullptr) return;
+  auto& reading = readings_[id];
+  if (now_ms < reading.ask_again_ms) return;
   reading.ask_again_ms = now_ms + file_reading_interval_ms;
   options_.ask_file(*applied);
 }
@@ -179,9 +212,9 @@ void peer_rules::on_edited_host(edited_host found, std::int64_t now_ms) {
   reading.expires_ms = now_ms + answer_memory_ms;
 }
 
-const edited_host* peer_rules::edited_host_of(const handshake& state, std::int64_t now_ms) const {
-  const auto reading = readings_.find(state.said.from);
-  if (state.dialed != 0 || reading == readings_.end() || now_ms >= reading->second.expires_ms) return nullptr;
+const edited_host* peer_rules::edited_host_of(node_id id, std::int64_t now_ms) const {
+  const auto reading = readings_.find(id);
+  if (reading == readings_.end() || now_ms >= reading->second.expires_ms) return nullptr;
   return reading->second.found.host.empty() ? nullptr : &reading->second.found;
 }
 
@@ -191,12 +224,8 @@ bool peer_rules::is_successor(const handshake& state, std::int64_t now_ms) const
   if (!options_.membership.from_file || state.dialed != 0 || options_.instances.is_retired(said.instance)) return false;
   if (connected_.contains(said.from) && connected_.at(said.from).instance != said.instance) return false;
   if (may_call_from_anywhere(options_, said)) return true;
-  const auto* edited = edited_host_of(state, now_ms);
-  if (edited == nullptr) return false;
-  // A machine with several addresses may call from another one than that at which it serves.
-  const auto source = state.peer_address.substr(0, state.peer_address.rfind(':'));
-  return said.clients.host == edited->host ||
-         std::ranges::any_of(edited->ips, [&](const auto& ip) { return ip == source || ip == said.clients.host; });
+  const auto* edited = edited_host_of(said.from, now_ms);
+  return edited != nullptr && is_at_host(*edited, state.peer_address, said.clients.host);
 }
 
 bool peer_rules::is_misplaced(const hello_result& peer) const {
@@ -272,11 +301,23 @@ std::string peer_rules::joining_objection(handshake& state, std::int64_t now_ms)
   return said.error;
 }
 
-std::string peer_rules::instance_objection(const handshake& state) const {
+std::string peer_rules::instance_objection(const handshake& state, std::int64_t now_ms) const {
   const auto& said = state.said;
+  if (state.probed != 0 && state.probed == said.instance) return "it has only confirmed its address";
   if (!connected_.contains(said.from)) return {};
   const auto& present = connected_.at(said.from);
-  if (replaces_connection(options_, said, present.instance, state.dialed == 0)) return {};
+  // Of two machines, the one that the file names wins, even if the other is bound. An edit on disk makes that address stale.
+  // The winner counts only once a quorum has bound it, so the quorum must not need the other machine.
+  std::vector<node_id> others{options_.self};
+  for (const auto& [id, one] : connected_)
+    if (id != said.from) others.push_back(id);
+  const bool file_decides = options_.membership.from_file && said.instance != present.instance &&
+                            edited_host_of(said.from, now_ms) == nullptr && options_.membership.quorum(others);
+  if (file_decides && has_answered_at_address(said.from, said.instance)) return {};
+  const bool keeps_place = file_decides && has_answered_at_address(said.from, present.instance);
+  if ((!keeps_place || would_join(options_, said)) &&
+      replaces_connection(options_, said, present.instance, state.dialed == 0))
+    return {};
   return fmt::format("node {} is already connected; if this recurs, {}", said.from,
                      claimed_twice(said.from, present.address, state.peer_address));
 }
@@ -301,7 +342,8 @@ std::string peer_rules::certificate_objection(const handshake& state, std::int64
   const auto* fallback =
       options_.membership.from_file ? find_member(options_.configured, from) : dialer_.fallback_address(from, now_ms);
   if (fallback != nullptr && state.is_certificate_for(fallback->host)) return {};
-  if (const auto* edited = edited_host_of(state, now_ms); edited && state.is_certificate_for(edited->host)) return {};
+  const auto* edited = state.dialed == 0 ? edited_host_of(from, now_ms) : nullptr;
+  if (edited != nullptr && state.is_certificate_for(edited->host)) return {};
   return fmt::format("node {} is {} in members, and its certificate is for {} (peer-tls-certificate)", from,
                      listed->host, state.certificate_names);
 }

@@ -20,9 +20,10 @@ struct handshake {
   std::string peer_address{};
   std::function<bool(const std::string& host)> is_certificate_for{};  ///< empty without TLS
   std::string certificate_names{};
-  std::string challenge{};  ///< ours
-  hello_result said{};      ///< by the peer
-  member dialed_at{};       ///< where this node has dialed the peer
+  std::string challenge{};      ///< ours
+  hello_result said{};          ///< by the peer
+  member dialed_at{};           ///< where this node has dialed the peer
+  zab::instance_id probed = 0;  ///< the peer's instance that was connected when this node dialed
 };
 
 struct handshake_step {
@@ -53,13 +54,18 @@ class peer_rules {
   /// The first frame of a connection that this node has dialed.
   shared_bytes first_hello(handshake&) const;
   handshake_step on_hello(handshake&, const shared_bytes& body, std::int64_t now_ms);
-  handshake_step on_proof(const handshake&, const shared_bytes& body) const;
+  handshake_step on_proof(const handshake&, const shared_bytes& body, std::int64_t now_ms) const;
   /// Call it for each accepted peer. True: this node has joined the peer's ensemble, and must close all other connections.
   bool joins(const handshake& accepted) { return join_history(options_, accepted.said); }
   /// Call it for each refused peer. True: the peer is a recovered member. The fence is stored, and the node must restart.
   bool is_fenced_by(const handshake& refused, std::int64_t now_ms);
   void on_connected(const handshake&);
   void on_connection_lost(node_id, std::int64_t lasted_ms, std::int64_t now_ms);
+  /// The member is connected, but has not answered at its address. It is dialed all the same, because the machine that answers
+  /// there gets its place.
+  bool doubts_address(node_id) const;
+  /// Call it when a dial of a connected peer has ended. Returns the host from which that peer has called, if no file names it.
+  std::string on_probe_ended(node_id, std::int64_t now_ms);
   /// For an open connection, after on_members: the ensemble has replaced that peer by a node at another address.
   bool is_replaced(const handshake&) const;
 
@@ -67,6 +73,8 @@ class peer_rules {
   struct connection {
     zab::instance_id instance;
     std::string address;
+    bool answers_probes;
+    std::string client_host;
   };
 
   struct answer {
@@ -82,16 +90,17 @@ class peer_rules {
     std::int64_t ask_again_ms = 0;
   };
 
-  void ask_file_about(const handshake& refused, std::int64_t now_ms);
-  /// Null unless the peer has dialed, and the file on disk had a new host for it a moment ago.
-  const edited_host* edited_host_of(const handshake&, std::int64_t now_ms) const;
+  void ask_file_about(node_id, std::int64_t now_ms);
+  bool has_answered_at_address(node_id, zab::instance_id) const;
+  /// Null unless the file on disk had a new host for the member a moment ago.
+  const edited_host* edited_host_of(node_id, std::int64_t now_ms) const;
   bool is_successor(const handshake&, std::int64_t now_ms) const;
   bool is_misplaced(const hello_result&) const;
   std::vector<const answer*> recent_answers(const std::string& mark, std::int64_t now_ms) const;
   faction with_answers(faction, std::int64_t now_ms) const;
   // These return an empty text if they have no objection.
   std::string objection(handshake&, std::int64_t now_ms);
-  std::string instance_objection(const handshake&) const;
+  std::string instance_objection(const handshake&, std::int64_t now_ms) const;
   std::string address_objection(handshake&, std::int64_t now_ms);
   std::string joining_objection(handshake&, std::int64_t now_ms);
   std::string certificate_objection(const handshake&, std::int64_t now_ms) const;

@@ -122,8 +122,8 @@ bool peer_links::continue_command(link& l, const shared_bytes& body) try {
 
 bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body) {
   if (what == kind::command) return continue_command(l, body);
-  const auto step =
-      what == kind::hello ? rules_.on_hello(l.greeting, body, loop_.now_ms()) : rules_.on_proof(l.greeting, body);
+  const auto step = what == kind::hello ? rules_.on_hello(l.greeting, body, loop_.now_ms())
+                                        : rules_.on_proof(l.greeting, body, loop_.now_ms());
   const auto& said = l.greeting.said;
   if (said.we_too_old) to_.commit.send(msg::peer_release{said.from, false, said.says, said.ensemble, said.clients});
   if (step.reply) l.out.push(step.reply->what, step.reply->body);

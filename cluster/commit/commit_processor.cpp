@@ -231,6 +231,20 @@ void commit_processor::on_client_address(node_id node, const endpoint& where) {
   if (!ensemble.members.members.empty()) impl_->state.on_members(ensemble.shown());
 }
 
+void commit_processor::on_file(const zab::membership& file) {
+  if (!file.from_file) return;
+  auto& ensemble = impl_->preparer.ensemble;
+  // It forgets no entry, because the file may be half-written.
+  std::erase_if(ensemble.listed, [&](const zab::member& known) { return file.find(known.id) != nullptr; });
+  ensemble.listed.insert(ensemble.listed.end(), file.members.begin(), file.members.end());
+  if (!ensemble.members.members.empty()) impl_->state.on_members(ensemble.shown());
+}
+
+zab::membership commit_processor::members_as_listed() const {
+  const auto& ensemble = impl_->preparer.ensemble;
+  return members::with_listed_ports(ensemble.members, ensemble.listed);
+}
+
 void commit_processor::on_in_step(std::vector<node_id> nodes, std::vector<zab::node_instance> synchronized) {
   impl_->preparer.ensemble.in_step = std::move(nodes);
   impl_->preparer.ensemble.synchronized = std::move(synchronized);

@@ -154,6 +154,10 @@ class commit_processor {
   void on_members(const zab::membership&);
   /// Where another node serves clients, or this one.
   void on_client_address(node_id, const endpoint&);
+  /// The configuration file was read again. Takes its client addresses and election ports if it is followed.
+  void on_file(const zab::membership&);
+  /// The last membership, with those addresses and ports.
+  zab::membership members_as_listed() const;
   /// Leading: who has everything and takes part.
   void on_in_step(std::vector<node_id>, std::vector<zab::node_instance> synchronized = {});
   /// Leading: binds the node ids of the synchronized members to their data directories, where the membership does not yet.

@@ -65,8 +65,10 @@ struct membership {
   bool moved = false;              ///< The file names only other machines than the log.
   std::vector<member> recorded{};  ///< `members` as the log has them. Empty: the file was not applied.
 
+  /// The ensemble has always been one node.
+  bool is_single() const { return version == 0 && members.size() == 1; }
   /// A single node that bootstrapped itself may be a wiped member of an older ensemble, which must be able to reach it.
-  bool is_provisional() const { return identity.automatic && version == 0 && members.size() == 1; }
+  bool is_provisional() const { return identity.automatic && is_single(); }
 
   const member* find(node_id) const;
   bool may_lead(node_id) const;

@@ -144,6 +144,7 @@ void write(wire::LinkReport::Builder to, const link_report& from) {
   to.setLossPercent(from.loss_percent);
   to.setEchoUs(from.echo_us);
   to.setProblem(from.problem.c_str());
+  to.setCallsFrom(from.calls_from.c_str());
 }
 
 link_report read(wire::LinkReport::Reader from) {
@@ -153,7 +154,8 @@ link_report read(wire::LinkReport::Reader from) {
           read_time(from.getRoundTripUs()),
           from.getLossPercent(),
           read_time(from.getEchoUs()),
-          read_text(from.getProblem())};
+          read_text(from.getProblem()),
+          read_text(from.getCallsFrom())};
 }
 
 void write_extensions(wire::NodeReport::Builder to, const std::vector<extension_report>& from) {
@@ -291,6 +293,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setClientAddress(address_text(from.client_address).c_str());
   to.setHttpAddress(address_text(from.http_address).c_str());
   to.setForks(kj::arrayPtr(from.forks.data(), from.forks.size()));
+  to.setRivals(kj::arrayPtr(from.rivals.data(), from.rivals.size()));
   to.setExpectedAt(address_text(from.expected_at).c_str());
   to.setFencedBy(from.fenced_by);
   to.setStandbyLagMs(from.standby_lag_ms);
@@ -322,6 +325,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.client_address = read_address(from.getClientAddress());
   to.http_address = read_address(from.getHttpAddress());
   for (const auto id : limited(from.getForks())) to.forks.push_back(id);
+  for (const auto id : limited(from.getRivals())) to.rivals.push_back(id);
   to.expected_at = read_address(from.getExpectedAt());
   to.fenced_by = from.getFencedBy();
   to.standby_lag_ms = from.getStandbyLagMs() < 0 ? -1 : read_amount(from.getStandbyLagMs());

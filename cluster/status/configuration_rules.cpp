@@ -88,6 +88,7 @@ void diagnose_configuration(const ensemble_view& view, std::vector<finding>& out
       if (node.connected && view.is_serving()) out.push_back(stranger(view, node.id));
       continue;
     }
+    if (auto found = unnamed_machine(view, node.id)) out.push_back(std::move(*found));
     if (!node.report) continue;
     const auto& report = *node.report;
     if (report.members_file_differs && !report.members_edited && !is_being_edited)

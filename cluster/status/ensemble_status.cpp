@@ -49,6 +49,24 @@ bool ensemble_view::is_down(node_id id) const {
   });
 }
 
+std::string ensemble_view::unnamed_host_of(node_id id) const {
+  std::string host;
+  for (const auto& peer : nodes) {
+    const auto* link = link_of(peer.id, id);
+    if (link == nullptr || !link->connected) continue;
+    if (link->calls_from.empty()) return {};
+    host = link->calls_from;
+  }
+  return host;
+}
+
+endpoint ensemble_view::client_address_of(const node_entry& node) const {
+  const auto host = unnamed_host_of(node.id);
+  if (host.empty() || !node.report) return node.client_address;
+  const auto& own = node.report->client_address;
+  return is_wildcard(own) ? endpoint{host, own.port} : own;
+}
+
 node_id ensemble_view::leader() const {
   const node_report* newest = nullptr;
   for (const auto& node : nodes) {

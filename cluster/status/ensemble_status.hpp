@@ -47,6 +47,10 @@ struct ensemble_view {
   const link_report* link_of(node_id from, node_id to) const;
   /// Neither the viewing node nor any of its peers is connected to it.
   bool is_down(node_id) const;
+  /// The host from which the node has called, if none of its peers finds it at the address in their files. Otherwise empty.
+  std::string unnamed_host_of(node_id) const;
+  /// Where the node really serves clients. Port 0: unknown.
+  endpoint client_address_of(const node_entry&) const;
   /// The node that leads the newest epoch that any report names. 0: none does.
   node_id leader() const;
   /// A node whose release sends no reports is judged by what the other nodes report about it.

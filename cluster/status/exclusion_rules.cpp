@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "cluster/members/addresses.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
@@ -63,16 +64,18 @@ std::optional<finding> forked_history(const ensemble_view& view, node_id id) {
     if (refuses(id, node.id) || refuses(node.id, id)) others.push_back(node.id);
   const bool is_outvoted = view.is_serving() || view.members.quorum(others);
   if (others.empty() || (!is_outvoted && view.report_of(id) == nullptr)) return std::nullopt;
-  finding found{"history-forked", severity::warning, id,
-                "the history of " + node_text(id) + " has forked from that of " + nodes_text(others) +
-                    ", so they refuse each other. One side runs on an abandoned copy, or was rolled back"};
+  finding found{
+      "history-forked", severity::warning, id,
+      "the history of " + node_text(id) + " has forked from that of " + nodes_text(others) +
+          ", so they refuse each other. One side runs on an abandoned copy, was rolled back, or has served alone"};
   if (!is_outvoted)
     found.remedies.push_back({"Start all other voters. If no side then has a quorum, choose one with `troupe diff`."});
   found.remedies.push_back(resync(
       view, id,
       "Run this on the machine of " + node_text(id) +
           ", so that it copies the data of the others. The writes that only this node has, even acknowledged ones, "
-          "stay out of the ensemble: they move to its folder `damaged`, where `troupe diff` shows them."));
+          "stay out of the ensemble: they move to its folder `damaged`, where `troupe diff` shows them. If its "
+          "configuration file lists no other node, first add the members there."));
   return found;
 }
 
@@ -131,7 +134,48 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
   return found;
 }
 
+std::string tree_text(const ensemble_view& view, node_id id) {
+  const auto* report = view.report_of(id);
+  if (report == nullptr) return "the tree of " + node_text(id);
+  return "the tree of " + node_text(id) + " (" + std::to_string(report->znodes) + " znodes, up to zxid " +
+         to_hex(report->last_logged) + ")";
+}
+
 }  // namespace
+
+std::optional<finding> rival_trees(const ensemble_view& view) {
+  const auto has_rivals = [](const node_entry& node) { return node.report && !node.report->rivals.empty(); };
+  const auto first = std::ranges::find_if(view.nodes, has_rivals);
+  if (first == view.nodes.end()) return std::nullopt;
+  // One pair at a time. The finding comes back if a third tree is left.
+  const auto [one, other] = std::pair<node_id, node_id>(std::minmax(first->id, first->report->rivals.front()));
+  finding found{"trees-differ", severity::critical, 0,
+                "the ensemble does not form, because " + tree_text(view, one) + " and " + tree_text(view, other) +
+                    " each have writes of clients that the other lacks"};
+  for (const auto& [kept, dropped] : {std::pair(one, other), std::pair(other, one)}) {
+    found.remedies.push_back(resync(view, dropped,
+                                    "To keep the tree of " + node_text(kept) + ", run this on the machine of " +
+                                        node_text(dropped) + ". Its own tree moves to its folder `damaged`."));
+    found.remedies.back().loses_data = true;
+  }
+  return found;
+}
+
+std::optional<finding> unnamed_machine(const ensemble_view& view, node_id id) {
+  const auto host = view.unnamed_host_of(id);
+  if (host.empty()) return std::nullopt;
+  const auto name = node_text(id);
+  finding found{"node-elsewhere", severity::warning, id,
+                name + " has called from " + host + ", and does not answer at " +
+                    view.members.find(id)->address.text() + ", its address in the configuration files"};
+  found.remedies.push_back({"If that machine is to be " + name +
+                            ", write its address into the files of all nodes, and reload them. If they have it, check "
+                            "DNS and the firewall at its peer port."});
+  found.remedies.push_back({"Otherwise start " + name +
+                            " at the address in the files, where it gets its place back. Then stop the other machine, "
+                            "and erase its copy of the data."});
+  return found;
+}
 
 bool is_foreign(const ensemble_view& view, node_id id) {
   const auto* node = view.find(id);

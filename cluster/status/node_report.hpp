@@ -90,6 +90,7 @@ struct link_report {
   std::uint8_t loss_percent = 0;   ///< of the TCP segments that this node has sent recently
   std::int64_t echo_us = 0;        ///< `sent_us` of the peer's last report, plus the time since it arrived; 0: none
   std::string problem{};           ///< why it is not connected, as far as known
+  std::string calls_from{};        ///< the host of a connected peer that does not answer at its address in the file
 };
 
 /// Requests that the node has recently refused for lack of memory (refusal_meter.hpp).
@@ -136,10 +137,11 @@ struct node_report {
   zxid_t learners_compared_to = 0;         ///< the end of the leader's log when `learners` was taken
   bool members_file_differs = false;       ///< `members` in its configuration file is not the ensemble's membership
   mirror_problem mirror = mirror_problem::none;
-  std::vector<node_id> forks{};  ///< the peers that it refuses because their history has forked from its own
-  endpoint expected_at{};        ///< its peers refuse its data directory unless it answers there; port 0: they do not
-  endpoint listed_at{};          ///< its own entry in its configuration file
-  node_id fenced_by = 0;         ///< it does not serve, because this member was recovered into a new ensemble
+  std::vector<node_id> forks{};   ///< the peers that it refuses because their history has forked from its own
+  std::vector<node_id> rivals{};  ///< zab_peer::rivals
+  endpoint expected_at{};         ///< its peers refuse its data directory unless it answers there; port 0: they do not
+  endpoint listed_at{};           ///< its own entry in its configuration file
+  node_id fenced_by = 0;          ///< it does not serve, because this member was recovered into a new ensemble
   std::int64_t standby_lag_ms = -1;  ///< of an observer (standby_lag.hpp); -1: unknown, or it is a voter
 
   // ---- load and resources

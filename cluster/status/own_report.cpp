@@ -57,6 +57,7 @@ node_report report_replication(node_id self, const zab::zab_peer& peer, std::int
   report.data = peer.data();
   if (peer.is_migrating()) report.mirror = mirror_problem::awaits_machines;
   report.forks = peer.forks(now_ms);
+  report.rivals = peer.rivals();
   report.repairing = peer.mending();
   report.checkpoint_stalled = peer.checkpoint_stalled();
   report.health = peer.health();

@@ -372,8 +372,11 @@ finding reason_for_no_leader(const ensemble_view& view, const electorate& voters
 /// The voters that a voter without intact data waits for: those that are down, or else those that run without contact to the leader.
 std::vector<node_id> awaited_by(node_id id, const ensemble_view& view, const electorate& voters) {
   if (!voters.forgetful.contains(id)) return {};
-  if (!voters.missing.empty() || !view.is_serving()) return voters.missing;
   const auto own_sync = view.sync_of(id);
+  // A quorum of the others is enough for a rebuilt voter, unless the ensemble has not bound its instances yet.
+  const bool is_rebuilt = voters.forgetful.at(id) >= voter_data::blank;
+  if (is_rebuilt && own_sync == sync_state::copying && view.members.quorum(view.voters_in_sync())) return {};
+  if (!voters.missing.empty() || !view.is_serving()) return voters.missing;
   if (own_sync != sync_state::unknown && own_sync != sync_state::catching_up)
     return {};  // It waits only after it has copied.
   const auto is_apart = [&](node_id other) {
@@ -599,6 +602,8 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
 }
 
 void diagnose_quorum(const ensemble_view& view, std::vector<finding>& out) {
+  // The remedies for a lost quorum would choose a tree without saying so.
+  if (auto rivals = rival_trees(view)) return out.push_back(std::move(*rivals));
   const electorate voters(view);
   if (!view.is_serving() && !view.is_mirroring()) {
     for (const auto& member : view.members.members)

@@ -20,6 +20,11 @@ void diagnose_backups(const ensemble_view&, std::vector<finding>&);
 /// Why a member that may well run is kept out: it is a fork, it is at another address, or a move has left it behind.
 std::optional<finding> exclusion_of(const ensemble_view&, node_id);
 
+/// Voters that have each run alone, and whose trees cannot both be kept.
+std::optional<finding> rival_trees(const ensemble_view&);
+/// The machine that has the member's id is not the one that the files name.
+std::optional<finding> unnamed_machine(const ensemble_view&, node_id);
+
 /// The node answers at its address, but with the data of another ensemble.
 bool is_foreign(const ensemble_view&, node_id);
 remedy rejoin_foreign_node(const ensemble_view&, node_id);

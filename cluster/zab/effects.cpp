@@ -25,6 +25,7 @@ void effects::clear() {
   accused.clear();
   fatal.reset();
   set_aside = false;
+  resyncs = false;
   fatal_cause = stop_cause::other;
   role_ends.clear();
   positions.reset();

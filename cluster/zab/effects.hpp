@@ -76,6 +76,7 @@ struct log_state {
   zxid_t committed = 0;   ///< the log is committed at least up to this record (persistence/log/commit_point.hpp)
   epoch_chain epochs{};   ///< up to `committed`, as far as the log can be read
   bool migrated = false;  ///< the data began as the files of this node's own ZooKeeper server
+  std::optional<zxid_t> last_client_write{};  ///< own_tree::last_write; nothing: this data is not compared
 };
 
 struct role_change {
@@ -175,6 +176,7 @@ struct effects {
   std::vector<std::string> accused;   ///< who sent what no honest peer sends, and what: also in `log`
   std::optional<std::string> fatal;   ///< the node must stop, and why
   bool set_aside = false;             ///< with `fatal`: our data are of no use, the others can give us theirs
+  bool resyncs = false;               ///< with `fatal`: the node restarts as if the operator had asked for a resync
   stop_cause fatal_cause = stop_cause::other;
   std::vector<std::string> role_ends;  ///< why a role has ended, for `troupe why`; also in `log`
   /// Leader, with each round of pings: all learners that are connected.

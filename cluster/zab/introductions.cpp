@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/hex.hpp"
 #include "cluster/members/history_relation.hpp"
 
 namespace troupe::zab {
@@ -20,10 +21,14 @@ zxid_t last_committed_zxid(const member_history& history) {
   return record ? record->zxid : 0;
 }
 
-/// A stray is a wiped member of `ensemble` that nobody reached in time, and that has bootstrapped an ensemble by itself.
+bool lists_single_node(const membership& ensemble, const membership& single) {
+  return lone_member(single) != 0 && !ensemble.is_single() && ensemble.find(lone_member(single)) != nullptr;
+}
+
+/// A stray is a wiped member of `ensemble` that nobody reached in time, and that has bootstrapped an ensemble by itself. A real
+/// single node can look the same, so this only tells a node without data whom to follow.
 bool is_stray_of(const membership& single, const membership& ensemble) {
-  return single.is_provisional() && ensemble.identity.created_ms < single.identity.created_ms &&
-         ensemble.find(single.members.front().id) != nullptr;
+  return single.is_provisional() && lists_single_node(ensemble, single);
 }
 
 }  // namespace
@@ -31,22 +36,70 @@ bool is_stray_of(const membership& single, const membership& ensemble) {
 introductions::introductions(peer_state& self) : self_(self), announced_(last_committed_zxid(self.members)) {}
 
 void introductions::on_link_up(node_id peer, effects& fx) const {
-  if (self_.members.committed_identity().id != 0)
+  const bool has_identity = self_.members.committed_identity().id != 0;
+  auto tree = tree_for(peer);
+  if (tree || (!has_identity && self_.log.last() != 0))
+    self_.send(peer, 0, pong{.touched = {}, .digest_zxid = self_.log.last(), .tree = std::move(tree)}, fx);
+  if (has_identity)
     self_.send(peer, 0,
                introduction{*self_.members.last_committed(), self_.role != commit::role::looking, self_.epochs,
                             self_.members.is_moving()},
                fx);
-  else if (self_.log.last() != 0)
-    self_.send(peer, 0, pong{.touched = {}, .digest_zxid = self_.log.last()}, fx);
 }
 
-bool introductions::take_notice_of_data(node_id from, const message& said, effects& fx) {
-  const auto* notice = std::get_if<pong>(&said.body);
-  if (!notice || said.epoch != 0 || notice->digest_zxid == 0) return false;
-  if (self_.current_epoch != 0 || self_.log.last() != 0) return true;
-  if (!std::exchange(self_.saw_other_data_in, self_.current_epoch).has_value())
+void introductions::on_link_down(node_id peer, effects& fx) {
+  // The peer may have yielded its tree, and then the ensemble that it announced does not exist any more.
+  if (ran_alone_.test(peer) && self_.log.last() == 0 && self_.members.forget_announcement())
+    fx.members = self_.members.now();
+  ran_alone_.reset(peer);
+  rivals_.reset(peer);
+}
+
+/// Only this node's own configuration file can put its data in question.
+bool introductions::is_to_form_ensemble_with(node_id peer) const {
+  const membership file{self_.settings.file};
+  return file.votes(peer) && !file.quorum({self_.id()});
+}
+
+std::optional<own_tree> introductions::tree_for(node_id peer) const {
+  if (!self_.last_write || self_.log.last() == 0 || !is_to_form_ensemble_with(peer)) return std::nullopt;
+  const auto& logged = self_.members.logged();
+  // An unused node may have grown by the empty machines before the one with the data has started.
+  const auto has_no_vote_yet = [&](const member& one) { return !one.observer && !logged.votes(one.id); };
+  const bool has_grown =
+      logged.version != 0 && self_.last_write == 0 && std::ranges::any_of(self_.settings.file, has_no_vote_yet);
+  if (!has_grown && lone_member(logged) == 0 && !self_.has_unshared_history()) return std::nullopt;
+  return own_tree{logged.identity.id, has_grown,         self_.current_epoch,
+                  self_.log.last(),   *self_.last_write, self_.logged_epochs()};
+}
+
+introductions::outcome introductions::on_notice_of_data(node_id from, const pong& notice, effects& fx) {
+  ran_alone_.set(from, notice.tree.has_value());
+  if (self_.current_epoch == 0 && self_.log.last() == 0 &&
+      !std::exchange(self_.saw_other_data_in, self_.current_epoch).has_value())
     fx.log.push_back("node " + std::to_string(from) + " has data, so this node does not bootstrap an ensemble");
-  return true;
+  const auto ours = tree_for(from);
+  if (!ours || !notice.tree) return outcome::nothing_new;
+  const auto verdict = compare_trees(self_.id(), *ours, from, *notice.tree);
+  if (verdict == tree_verdict::theirs_yields) return outcome::peer_yields;
+  if (verdict == tree_verdict::ours_yields) {
+    yield_tree(from, fx);
+    return outcome::data_is_obsolete;
+  }
+  if (verdict == tree_verdict::rivals && !rivals_.test(from)) {
+    rivals_.set(from);
+    fx.warnings.push_back("this node and node " + std::to_string(from) +
+                          " have each run alone, and each has writes of clients that the other lacks. They form no "
+                          "ensemble until you choose one tree: `troupe status` has the commands");
+  }
+  return outcome::nothing_new;
+}
+
+void introductions::yield_tree(node_id from, effects& fx) const {
+  fx.fatal = "this node has run alone up to zxid " + to_hex(self_.log.last()) +
+             ", but no client wrote anything that node " + std::to_string(from) +
+             " lacks. The node moves its data to the folder `damaged` of its data directory, and restarts without data";
+  fx.resyncs = true;
 }
 
 void introductions::announce_commit(std::int64_t now_ms, effects& fx) {
@@ -83,7 +136,11 @@ void introductions::introduce_to_all(effects& fx) const {
 introductions::outcome introductions::on_introduction(node_id from, const introduction& said, std::int64_t now_ms,
                                                       effects& fx) {
   const auto theirs = members::read_members(said.members).value().members;  // decode_message has checked the record
-  const auto result = must_hear_others(theirs, now_ms) ? outcome::premature : judge(said, theirs);
+  const auto result = must_hear_others(theirs, now_ms) ? outcome::premature : judge(from, said, theirs);
+  if (result == outcome::forked && is_unused_copy(from, said)) {
+    yield_tree(from, fx);
+    return outcome::data_is_obsolete;
+  }
   if (!is_refusal(result)) on_accepted(from);
   switch (result) {
     case outcome::nothing_new:
@@ -100,6 +157,11 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
       break;
     case outcome::foreign:
       warn_of_foreign(from, theirs.identity, now_ms, fx);
+      // The handshake lets such a node pass, so only this tells the operator why it stays out.
+      if (self_.role != commit::role::looking && lists_single_node(self_.ensemble(), theirs))
+        note_refusal(from, outcome::forked, now_ms);
+      break;
+    case outcome::peer_yields:
       break;
     case outcome::forked:
     case outcome::ahead_of_leader:
@@ -115,14 +177,14 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
   return result;
 }
 
-introductions::outcome introductions::judge(const introduction& said, const membership& theirs) const {
+introductions::outcome introductions::judge(node_id from, const introduction& said, const membership& theirs) const {
   const auto zxid = said.members.zxid;
   const bool serving = said.serving;
   const auto& history = self_.members;
   const auto& ours = history.logged();
   const bool same_ensemble = ours.identity.id == theirs.identity.id;
   if (!same_ensemble && history.committed_identity().id != 0)
-    return serving && is_stray_of(ours, theirs) ? outcome::data_is_obsolete : outcome::foreign;
+    return serving && gives_way_to(from, theirs) ? outcome::data_is_obsolete : outcome::foreign;
   if (history.lacks_announced() && is_stray_of(theirs, history.now())) return outcome::foreign;
   if (!same_ensemble && cannot_join(theirs)) return outcome::foreign;
   if (const auto conflict = same_ensemble ? find_conflict(said, theirs) : std::nullopt) return *conflict;
@@ -138,6 +200,23 @@ introductions::outcome introductions::judge(const introduction& said, const memb
     return supersedes ? outcome::members_announced : outcome::nothing_new;
   }
   return outcome::members_announced;
+}
+
+/// For another ensemble that serves. A node keeps writes that only it has, unless it is a clone that its original calls.
+bool introductions::gives_way_to(node_id from, const membership& ensemble) const {
+  const auto& ours = self_.members.logged();
+  if (!lists_single_node(ensemble, ours)) return false;
+  if (self_.last_write == 0 && is_to_form_ensemble_with(from)) return true;
+  const bool has_only_followed = ours.find(self_.id()) == nullptr;
+  return ours.is_provisional() &&
+         (self_.last_write == 0 || has_only_followed || ours.identity.history().descends_from(ensemble.identity.id));
+}
+
+/// For a fork: the node was seeded from a single node, and has run on that copy before it got its own id.
+bool introductions::is_unused_copy(node_id from, const introduction& said) const {
+  const auto& ours = self_.members.logged();
+  return ours.is_single() && ours.find(self_.id()) == nullptr && is_to_form_ensemble_with(from) && self_.last_write &&
+         *self_.last_write <= last_common_zxid(self_.epochs, said.epochs);
 }
 
 /// For a peer with the id of our own ensemble.

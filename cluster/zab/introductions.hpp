@@ -7,11 +7,15 @@
 /// committed history, by which clones and snapshots that have gone separate ways refuse each other.
 ///
 /// A node whose data has no identity yet may be linked with earlier releases, which reject an introduction. It sends a Pong in
-/// epoch 0 instead, which they ignore, with the end of its log as the digest's zxid.
+/// epoch 0 instead, which they ignore, with the end of its log as the digest's zxid. A node that has run alone describes its tree in
+/// that Pong, also if it has an identity (own_trees.hpp).
 
+#include <bitset>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "cluster/zab/peer_state.hpp"
 
@@ -22,8 +26,7 @@ class introductions {
   explicit introductions(peer_state&);
 
   void on_link_up(node_id peer, effects&) const;
-  /// True if the message only says that the peer has data.
-  bool take_notice_of_data(node_id from, const message&, effects&);
+  void on_link_down(node_id peer, effects&);
   /// After every step: if another members record has committed, stores that fact and announces the record.
   void announce_commit(std::int64_t now_ms, effects&);
   /// The histories may have forked since a connection was opened, so they are compared again before each election.
@@ -31,6 +34,8 @@ class introductions {
   /// The peer's messages get through, so it is not refused any more.
   void on_accepted(node_id peer) { refused_.erase(peer); }
   std::vector<node_id> forks(std::int64_t now_ms) const;
+  /// zab_peer::rivals
+  const std::bitset<256>& rivals() const { return rivals_; }
 
   enum class outcome {
     nothing_new,
@@ -39,13 +44,16 @@ class introductions {
     forked,             ///< Each side has committed what the other lacks: likewise.
     ahead_of_leader,    ///< Likewise. Either the peer is a fork, or this leader is about to find that it has no quorum.
     premature,          ///< Likewise, for now: the peer's ensemble may be a stray, which an absent node would expose.
-    data_is_obsolete    ///< The node stops, sets its data aside and rejoins.
+    data_is_obsolete,   ///< The node stops, sets its data aside and rejoins.
+    peer_yields         ///< The peer is about to do that: its link must be dropped.
   };
   static bool is_refusal(outcome one) {
     return one == outcome::foreign || one == outcome::forked || one == outcome::ahead_of_leader ||
-           one == outcome::premature;
+           one == outcome::premature || one == outcome::peer_yields;
   }
   outcome on_introduction(node_id from, const introduction&, std::int64_t now_ms, effects&);
+  /// For the Pong of a peer that has data.
+  outcome on_notice_of_data(node_id from, const pong&, effects&);
   /// The node whose announcement the last introduction has shown to be a stray's. Its link must be dropped. 0: none.
   node_id take_exposed_stray() { return std::exchange(exposed_stray_, 0); }
 
@@ -58,7 +66,12 @@ class introductions {
 
   void introduce_to_all(effects&) const;
   void note_refusal(node_id, outcome, std::int64_t now_ms);
-  outcome judge(const introduction&, const membership& theirs) const;
+  bool is_to_form_ensemble_with(node_id peer) const;
+  std::optional<own_tree> tree_for(node_id peer) const;
+  bool gives_way_to(node_id from, const membership& ensemble) const;
+  bool is_unused_copy(node_id from, const introduction&) const;
+  void yield_tree(node_id from, effects&) const;
+  outcome judge(node_id from, const introduction&, const membership& theirs) const;
   std::optional<outcome> find_conflict(const introduction&, const membership& theirs) const;
   bool cannot_join(const membership& ensemble) const;
   bool must_hear_others(const membership& theirs, std::int64_t now_ms) const;
@@ -69,6 +82,8 @@ class introductions {
   peer_state& self_;
   zxid_t announced_ = 0;  ///< The last committed members record, as the peers and the disk know it.
   node_id exposed_stray_ = 0;
+  std::bitset<256> ran_alone_;  ///< the connected peers that have described a tree of their own
+  std::bitset<256> rivals_;
   std::map<node_id, std::int64_t> warned_ms_;
   std::map<node_id, refusal> refused_;
 };

@@ -95,6 +95,15 @@ struct ping {
   std::vector<health::member_memory> memories{};  ///< now and then
   health::tree_size tree{};                       ///< with `memories`
 };
+/// The data of a node that has run alone, for the other voters in its configuration file (own_trees.hpp).
+struct own_tree {
+  std::uint64_t ensemble_id = 0;  ///< 0: it has only run standalone
+  bool has_grown = false;         ///< other nodes have become members since
+  epoch_t current_epoch = 0;
+  zxid_t last = 0;
+  zxid_t last_write = 0;  ///< no client has changed a znode after it; 0: none ever has
+  epoch_chain epochs{};
+};
 struct pong {
   std::uint64_t serial = 0;
   std::vector<session_id> touched;
@@ -105,6 +114,7 @@ struct pong {
   bool receiving = false;                         ///< a long message of the leader is arriving
   std::vector<node_id> unreached{};               ///< the voters to which the sender has no connection
   std::vector<health::member_memory> memories{};  ///< after a ping whose list differs
+  std::optional<own_tree> tree{};                 ///< only in epoch 0
 };
 struct requests {
   std::vector<commit::forwarded_request> list;

@@ -15,6 +15,7 @@
 #include "cluster/zab/discovery_quorum.hpp"
 #include "cluster/zab/log_window.hpp"
 #include "cluster/zab/member_history.hpp"
+#include "cluster/zab/own_trees.hpp"
 #include "cluster/zab/tree_comparison.hpp"
 #include "cluster/zab/voters_reach.hpp"
 
@@ -49,6 +50,7 @@ struct peer_state {
         origin_is_standalone(found.base < found.origin && found.origin <= found.last),
         migrated(found.migrated),
         import_end(found.migrated && found.base == found.last && found.epochs.empty() ? found.last : 0),
+        last_write(found.last_client_write),
         copied(found.copied),
         reached(found.reached),
         members(settings.ensemble, found.members, settings.file),
@@ -76,8 +78,9 @@ struct peer_state {
   /// The current epoch when a peer showed this empty node data without announcing its members. The node must not lead before it has
   /// entered a later epoch. It is above 0 if wiped voters had elected a leader, but had written nothing.
   std::optional<epoch_t> saw_other_data_in;
-  node_id accepted_from = 0;  ///< who proposed accepted_epoch; 0: that was before this process started
-  epoch_t epoch_floor = 0;    ///< largest accepted epoch that a voter told us of
+  node_id accepted_from = 0;         ///< who proposed accepted_epoch; 0: that was before this process started
+  epoch_t epoch_floor = 0;           ///< largest accepted epoch that a voter told us of
+  std::optional<zxid_t> last_write;  ///< log_state::last_client_write, up to the end of the log
   /// Our files are a copy, so that we may have forgotten acks and promises. It ends with the first epoch that we enter.
   bool copied;
 
@@ -159,7 +162,15 @@ struct peer_state {
   /// Each returns whether members changed with it.
   bool append(const log_records& records, std::int64_t now_ms, effects& fx) {
     log.append(records, now_ms, fx);
+    note_client_writes(records);
     return members.appended(records) && keep_members_of_log(now_ms, fx);
+  }
+  /// An ensemble of several nodes has no use for it after the first write.
+  void note_client_writes(const log_records& records) {
+    if (last_write && (last_write == 0 || lone_member(members.logged()) != 0))
+      last_write = std::max(*last_write, last_client_write(records));
+    else
+      last_write.reset();
   }
   bool truncate(zxid_t to, zxid_t position, std::int64_t now_ms, effects& fx) {
     log.truncate(to, position, now_ms, fx);

@@ -98,7 +98,8 @@ std::size_t body_words(const message& what) {
           },
           [](const pong& body) {
             return struct_words<wire::Pong>() + struct_words<wire::Health>() + body.touched.size() +
-                   words(body.unreached.size()) + 1 + body.memories.size() * struct_words<wire::MemberMemory>();
+                   words(body.unreached.size()) + 1 + body.memories.size() * struct_words<wire::MemberMemory>() +
+                   (body.tree ? struct_words<wire::OwnTree>() + words(epochs_text(body.tree->epochs).size() + 1) : 0);
           },
           [](const requests& body) {
             auto count = 1 + body.list.size() * struct_words<wire::Request>();
@@ -153,6 +154,14 @@ void write_ping(wire::Zab::Builder out, const ping& body) {
     list[i].setNode(body.reached[i].node);
     list[i].setZxid(body.reached[i].zxid);
   }
+}
+
+void write_own_tree(wire::OwnTree::Builder to, const own_tree& from) {
+  to.setEnsembleId(from.ensemble_id);
+  to.setHasGrown(from.has_grown);
+  to.setCurrentEpoch(from.current_epoch);
+  to.setLastWrite(from.last_write);
+  to.setEpochs(epochs_text(from.epochs).c_str());
 }
 
 void write_health(wire::Health::Builder out, const health::node_health& now) {
@@ -233,6 +242,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    if (!body.memories.empty())
                      write_memories(to.initMemories(static_cast<unsigned>(body.memories.size())), body.memories);
                    if (body.health) write_health(to.initHealth(), *body.health);
+                   if (body.tree) write_own_tree(to.initTree(), *body.tree);
                  },
                  [&](const records_wanted& body) {
                    auto list = out.initRecordsWanted(static_cast<unsigned>(body.zxids.size()));
@@ -402,6 +412,13 @@ records_found read_found(wire::RecordsFound::Reader in, const frame_reader& fram
   return out;
 }
 
+own_tree read_own_tree(wire::OwnTree::Reader in, zxid_t last) {
+  auto epochs = parse_epochs(in.getEpochs().cStr());
+  if (!epochs) throw std::runtime_error("the epochs of a node's own tree are malformed");
+  return {in.getEnsembleId(),      in.getHasGrown(),  in.getCurrentEpoch(), last,
+          zxid(in.getLastWrite()), std::move(*epochs)};
+}
+
 introduction read_introduction(wire::Introduction::Reader in) {
   const auto record = in.getMembers();
   introduction out{{zxid(record.getZxid()), shared_bytes::copy_of(bytes(record.getPayload()))}, in.getServing()};
@@ -528,6 +545,7 @@ message decode_message(const shared_bytes& bytes_of_frame) {
       answer.touched.reserve(list.size());
       for (auto id : list) answer.touched.push_back(id);
       if (body.hasHealth()) answer.health = read_health(body.getHealth());
+      if (body.hasTree()) answer.tree = read_own_tree(body.getTree(), answer.digest_zxid);
       out.body = std::move(answer);
       break;
     }

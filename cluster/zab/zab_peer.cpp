@@ -31,6 +31,7 @@ struct zab_peer::impl {
   bool resting = false;  ///< our role ended, and we may not look yet
   std::optional<std::int64_t> rests_until_ms;
   bool stopped = self.settings.fenced;  ///< our data is obsolete: until the process has ended we take no role
+  bool has_yielded = false;             ///< no later message may choose another way to give up our data
   std::optional<std::int64_t> state_store_silent_ms;  ///< nothing before its first sign of life
   std::int64_t ticked_ms = 0;
   invariants facts;
@@ -67,6 +68,7 @@ struct zab_peer::impl {
 
   void on_link_down(node_id peer, effects& fx) {
     early.erase(peer);
+    introducing.on_link_down(peer, fx);
     mends.on_link_down(peer);
     if (leading) leading->on_link_down(peer, fx);
     if (learning && learning->leader_id() == peer) learning->on_link_down();
@@ -78,13 +80,34 @@ struct zab_peer::impl {
       self.drop_link(stray, fx);
       on_link_down(stray, fx);
     }
+    carry_out(outcome, from, fx);
+  }
+
+  void on_notice_of_data(node_id from, const pong& notice, effects& fx) {
+    carry_out(introducing.on_notice_of_data(from, notice, fx), from, fx);
+    if (introducing.rivals().any() && (leading || learning))
+      self.end("node " + std::to_string(from) + " has another tree to which clients have written");
+  }
+
+  void carry_out(introductions::outcome outcome, node_id from, effects& fx) {
     if (introductions::is_refusal(outcome)) {
       self.drop_link(from, fx);
       on_link_down(from, fx);
     } else if (outcome != introductions::outcome::nothing_new && leading) {
-      self.end("node " + std::to_string(from) + " has committed a membership that this node's transaction log lacks");
+      self.end("node " + std::to_string(from) +
+               " has committed a membership or writes that this node's transaction log lacks");
     }
     if (outcome == introductions::outcome::data_is_obsolete) stopped = true;
+    if (fx.resyncs) has_yielded = true;
+  }
+
+  /// For the result of an election. Beside a rival the node rests instead, until that connection ends.
+  bool takes_role(effects& fx) {
+    if (stopped) return false;
+    if (introducing.rivals().none()) return true;
+    resting = true;
+    fx.rest = true;
+    return false;
   }
 
   /// Whoever ends it drops the link, so nothing late can be taken for a part of the next one.
@@ -114,6 +137,7 @@ struct zab_peer::impl {
   /// the best vote we would be elected again and again, and could never lead.
   void maybe_look(std::int64_t now_ms, effects& fx) {
     if (!resting || stopped || self.install.zxid || self.disk_hangs_for_ms(now_ms)) return;
+    if (introducing.rivals().any()) return;
     if (rests_until_ms && now_ms < *rests_until_ms) return;
     rests_until_ms.reset();
     resting = false;
@@ -140,7 +164,7 @@ zab_peer& zab_peer::operator=(zab_peer&&) noexcept = default;
 // ---- what the election decided
 
 void zab_peer::lead(std::int64_t now_ms, effects& fx) {
-  if (impl_->stopped) return;
+  if (!impl_->takes_role(fx)) return;
   impl_->require_no_role();
   impl_->leading = std::make_unique<zab::leader>(impl_->self, now_ms);
   auto early = std::move(impl_->early);
@@ -150,7 +174,7 @@ void zab_peer::lead(std::int64_t now_ms, effects& fx) {
 }
 
 void zab_peer::follow(node_id leader, std::int64_t now_ms, effects& fx) {
-  if (impl_->stopped) return;
+  if (!impl_->takes_role(fx)) return;
   impl_->require_no_role();
   impl_->self.checkpoints.give_up(now_ms, fx);
   impl_->learning = std::make_unique<zab::learner>(impl_->self, leader, now_ms);
@@ -163,7 +187,11 @@ void zab_peer::follow(node_id leader, std::int64_t now_ms, effects& fx) {
 void zab_peer::on_message(node_id from, message said, std::int64_t now_ms, effects& fx) {
   // What still comes over a link that we asked to drop belongs to a conversation that has ended.
   if (!impl_->self.links.test(from)) return;
-  if (impl_->introducing.take_notice_of_data(from, said, fx)) return;
+  if (impl_->has_yielded || impl_->introducing.rivals().test(from)) return;
+  if (const auto* notice = std::get_if<pong>(&said.body); notice && said.epoch == 0 && notice->digest_zxid != 0) {
+    impl_->on_notice_of_data(from, *notice, fx);
+    return impl_->settle(now_ms, fx);
+  }
   if (const auto* introduced = std::get_if<introduction>(&said.body)) {
     impl_->on_introduction(from, *introduced, now_ms, fx);
     return impl_->settle(now_ms, fx);
@@ -196,7 +224,9 @@ void zab_peer::on_link(node_id peer, bool up, std::int64_t now_ms, effects& fx) 
     impl_->introducing.on_link_up(peer, fx);  // before FollowerInfo
     if (impl_->learning && impl_->learning->leader_id() == peer) impl_->learning->on_link_up(now_ms, fx);
   } else {
+    const bool was_rival = impl_->introducing.rivals().test(peer);
     impl_->on_link_down(peer, fx);
+    if (was_rival) impl_->maybe_look(now_ms, fx);
   }
   impl_->settle(now_ms, fx);
 }
@@ -210,6 +240,7 @@ void zab_peer::on_receiving(node_id from, std::int64_t now_ms, effects& fx) {
 void zab_peer::on_joined_history(effects& fx) {
   // The connection may end before that ensemble has introduced itself.
   impl_->self.saw_other_data_in = impl_->self.current_epoch;
+  impl_->self.last_write.reset();
   if (impl_->self.members.forget_announcement()) fx.members = members();
 }
 
@@ -217,6 +248,7 @@ void zab_peer::on_joined_history(effects& fx) {
 
 void zab_peer::on_file(const membership& file, effects& fx) {
   impl_->self.members.on_file(file);
+  if (file.from_file) impl_->self.settings.file = file.members;
   fx.members = members();
 }
 
@@ -290,6 +322,7 @@ void zab_peer::on_installed(zxid_t zxid, std::int64_t now_ms, effects& fx, epoch
     impl_->self.import_end = epochs.empty() ? zxid : 0;
   }
   impl_->self.epochs = std::move(epochs);
+  impl_->self.last_write.reset();
   auto& install = impl_->self.install;
   assert_that(install.in_flight && install.last && zxid == install.zxid,
               "a checkpoint is put in place only when all of it was handed over",
@@ -365,6 +398,13 @@ std::optional<discovery_quorum> zab_peer::pending_discovery(std::int64_t now_ms)
   return impl_->leading ? impl_->leading->pending_discovery(now_ms) : std::nullopt;
 }
 std::vector<node_id> zab_peer::forks(std::int64_t now_ms) const { return impl_->introducing.forks(now_ms); }
+std::vector<node_id> zab_peer::rivals() const {
+  const auto& all = impl_->introducing.rivals();
+  std::vector<node_id> ids;
+  for (std::size_t id = 1; id < all.size(); ++id)
+    if (all.test(id)) ids.push_back(static_cast<node_id>(id));
+  return ids;
+}
 zxid_t zab_peer::last_logged() const { return impl_->self.log.last(); }
 zxid_t zab_peer::committed() const { return impl_->self.log.committed(); }
 zxid_t zab_peer::delivered() const { return impl_->self.log.delivered(); }

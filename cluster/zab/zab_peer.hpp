@@ -130,6 +130,8 @@ class zab_peer {
   std::optional<discovery_quorum> pending_discovery(std::int64_t now_ms) const;
   /// The peers that this node refuses because their history has forked from its own.
   std::vector<node_id> forks(std::int64_t now_ms) const;
+  /// The connected peers whose tree has client writes that ours lacks, and lacks some of ours. This node takes no role meanwhile.
+  std::vector<node_id> rivals() const;
   zxid_t last_logged() const;
   zxid_t committed() const;
   zxid_t delivered() const;

@@ -12,6 +12,7 @@
 #include "persistence/directory/opening_plan.hpp"
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/directory/small_files.hpp"
+#include "persistence/log/client_writes.hpp"
 #include "persistence/log/commit_point.hpp"
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/log/log_replay.hpp"
@@ -198,6 +199,11 @@ void complete_small_files(const storage_settings& s, medium& on, storage& out) {
   out.reached = *found.reached;
   out.memories = *found.memories;
   out.is_new = !out.lost && !out.copied && found.is_new;
+  // Restored data has rules of its own (actors/peer/admission.hpp), and the members of an ensemble in use need no search.
+  const auto members = found.members.or_if_corrupt({});
+  const bool may_have_run_alone = !members || members->voters() == 1 || is_unwritten(*out.database);
+  if (s.replays_log && !s.standalone && found.mark->empty() && may_have_run_alone)
+    out.last_client_write = find_last_client_write(*out.log, *out.database);
   if (s.standalone && (last == 0 || found.history->id == 0)) write_history_file(s.directory, {on.fresh_id()}, on);
 }
 
@@ -232,6 +238,7 @@ zab::log_state state_of(const storage& s) {
   out.migrated = s.migrated;
   out.committed = s.committed;
   out.epochs = s.epochs;
+  out.last_client_write = s.last_client_write;
   return out;
 }
 

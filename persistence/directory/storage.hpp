@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,7 @@ struct storage {
   std::vector<zxid_t> damaged;                  ///< records that it has to get from others: zab::log_state
   zxid_t committed = 0;                         ///< the commit point: zab::log_state
   epoch_chain epochs;                           ///< zab::log_state
+  std::optional<zxid_t> last_client_write;      ///< zab::log_state
   std::shared_ptr<void> lock;                   ///< released last
 };
 

@@ -84,6 +84,7 @@ class ensemble_operator {
   steps scale();
   steps change_role();
   steps move_machine();
+  steps move_by_files();
   steps replace_two_machines();
   steps move_port();
   steps update_files();

@@ -46,6 +46,7 @@ const std::vector<ensemble_operator::kind>& ensemble_operator::kinds() {
       {"scale by member sync", &ensemble_operator::scale},
       {"promote or demote", &ensemble_operator::change_role},
       {"move to another machine", &ensemble_operator::move_machine},
+      {"move by edited files", &ensemble_operator::move_by_files},
       {"replace two machines", &ensemble_operator::replace_two_machines},
       {"move to another port", &ensemble_operator::move_port},
       {"update files", &ensemble_operator::update_files},
@@ -250,6 +251,46 @@ ensemble_operator::steps ensemble_operator::move_machine() {
     return true;
   };
   return {announce, relocate};
+}
+
+/// Where files are followed: the others admit a copy at its new host by their files on disk, before they are reloaded.
+ensemble_operator::steps ensemble_operator::move_by_files() {
+  if (nodes_.membership().voters() < 3) return {};
+  const auto id = shuffled_members().front();
+  const auto host = ensemble::member_of(id).address.host + "-" + std::to_string(++addresses_);
+  const auto follow_file = [this](node_id node, const member_list& listed) {
+    write_file(node, listed);
+    nodes_.at(node).file.members_from_file = true;
+  };
+  const auto reload_all = [this] {
+    for (const auto& one : nodes_.membership().members) nodes_.reload(one.id);
+  };
+  // Until the first change of members, a file that an abandoned move leaves behind would decide for ever.
+  const auto is_ready = [=, this] {
+    const auto& now = nodes_.membership();
+    return all_members_serve() && now.version != 0 && now.voters() >= 3 && now.votes(id) && !moves_a_quorum(id);
+  };
+  const auto prepare = [=, this] {
+    if (!is_ready()) return false;
+    for (const auto& one : nodes_.membership().members) follow_file(one.id, nodes_.membership().members);
+    reload_all();
+    return true;
+  };
+  const auto relocate = [=, this] {
+    if (!is_ready()) return false;
+    auto listed = nodes_.membership().members;
+    std::ranges::find(listed, id, &zab::member::id)->address.host = host;
+    nodes_.take_copy(id);
+    stop(id);
+    nodes_.put_copy_back(id);
+    nodes_.at(id).host = host;
+    for (const auto& one : listed) follow_file(one.id, listed);
+    start(id);
+    return true;
+  };
+  const auto has_joined = [=, this] { return nodes_.at(id).role != commit::role::looking; };
+  if (nodes_.membership().version == 0) return {};
+  return {prepare, relocate, has_joined, just(reload_all)};
 }
 
 /// One after the other, by the manual's "the same id, another address".

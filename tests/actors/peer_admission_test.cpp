@@ -291,3 +291,46 @@ TEST_CASE_FIXTURE(called_voter, "the certificate of a successor must be for a ho
   rules.on_edited_host({2, "new", {}}, 0);
   CHECK(admits(empty));
 }
+
+namespace {
+
+/// Whether the machine that answers a dial of node 2 gets the connection.
+bool answers_dial(called_voter& voter, zab::instance_id instance) {
+  peer::peer_rules machine(admitting_node(2, instance), 0);
+  peer::handshake ours{.dialed = 2, .dialed_at = {2, "old", 1}};
+  peer::handshake theirs;
+  const auto heard = machine.on_hello(theirs, voter.rules.first_hello(ours), 0);
+  const bool is_accepted = voter.rules.on_hello(ours, heard.reply.value().body, 0).error.empty();
+  if (is_accepted) voter.rules.on_connected(ours);
+  CHECK(theirs.said.is_probe == (instance == called_voter::bound));
+  return is_accepted;
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(called_voter, "the machine at the address in the file takes the place of a bound caller") {
+  REQUIRE(admits(bound));
+  rules.on_connected(call);
+  peer::handshake third;
+  third.said.from = 3;
+  rules.on_connected(third);
+  REQUIRE(rules.doubts_address(2));
+  CHECK(rules.on_probe_ended(2, 0) == "127.0.0.9");
+  SUBCASE("it is the caller itself, which keeps its connection") {
+    CHECK_FALSE(answers_dial(*this, bound));
+    CHECK_FALSE(rules.doubts_address(2));
+  }
+  SUBCASE("it is the directory that the caller has retired") {
+    CHECK(answers_dial(*this, retired));
+    CHECK_FALSE(admits(bound));
+  }
+  SUBCASE("unless the quorum needs the caller") {
+    rules.on_connection_lost(3, 0, 0);
+    CHECK_FALSE(answers_dial(*this, retired));
+  }
+  SUBCASE("unless the file on disk names the caller") {
+    rules.on_edited_host({2, "new", {"127.0.0.9"}}, 0);
+    CHECK(rules.on_probe_ended(2, 0).empty());
+    CHECK_FALSE(answers_dial(*this, retired));
+  }
+}

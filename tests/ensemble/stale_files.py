@@ -1,11 +1,13 @@
 """Configuration files that are out of date, or ahead of the ensemble, neither split it nor lose a write."""
 
 import os
+import pathlib
 import shutil
 import subprocess
 
 import harness
 from changing import ChangingTest, never
+from status_reads import wait_for_finding
 
 
 class NodesThatWereNotAdded(ChangingTest):
@@ -101,6 +103,12 @@ class WipedNodes(ChangingTest):
         self.create(1, *("/of-the-second-ensemble-%d" % i for i in range(30)))  # more than the first one has
         e.start(2, 3)
         e.wait_for_service(2, 3)
+        # Clients have written to both trees, so only the operator can choose.
+        wait_for_finding("--config-file=" + e.path(2, "node.conf"), "history-forked", "has served alone", node=1)
+        e.stop(1)
+        e.list_in_file(1, {node: e.peer_port(node) for node in (1, 2, 3)})
+        pathlib.Path(e.data(1), "resync").touch()
+        e.start(1)
         harness.wait_until(lambda: e.mode(1) in ("follower", "leader"), "node 1 is a member again")
         self.assertNotIn("/of-the-second-ensemble-0", self.check_one_tree((1, 2, 3), "/before"))
 

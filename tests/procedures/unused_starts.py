@@ -1,23 +1,18 @@
 """A package starts its service under the stock zoo.cfg before the real file arrives."""
 
+import unittest
+
 import harness
-from remedies import IS_TROUPE
-from scenario import DiskSnapshot, EditScenario
+from lone_starts import LoneStartScenario
+from remedies import IS_TROUPE, follow_remedy, wait_until_healthy
+from scenario import DiskSnapshot
 
 
-class UnusedStarts(EditScenario):
-    def boot_standalone(self, ensemble, node, use=lambda client: client.get_children("/")):
-        zoo_cfg = ensemble.path(node, "zoo.cfg")
-        zoo_cfg.write_text(zoo_cfg.read_text().partition("server.1")[0] + "clientPortAddress=%s\nclientPort=%d\n" % ensemble.address(node))
-        ensemble.start(node)
-        ensemble.wait_for(lambda: ensemble.mode(node) == "standalone", f"node {node} serves standalone")
-        if use:
-            client = self.client(ensemble, node)
-            use(client)
-            harness.close_client(client)
-        ensemble.stop(node)
-        ensemble.reset_configuration(node)
+def write_data(client):
+    client.create("/app/before", makepath=True)
 
+
+class UnusedStarts(LoneStartScenario):
     def test_a_standalone_server_grows_by_a_machine_that_has_booted_more_often(self):
         ensemble = self.machines()
         self.boot_standalone(ensemble, 1, lambda client: client.create("/app/before", makepath=True))
@@ -25,6 +20,60 @@ class UnusedStarts(EditScenario):
         self.boot_standalone(ensemble, 3)
         self.restart(ensemble, 1, 3, 2)
         self.assert_survives(ensemble, 1)
+
+    def test_a_single_server_grows_by_a_machine_that_has_listed_only_itself(self):
+        ensemble = self.machines("standaloneEnabled=false\n")
+        self.boot_listed_alone(ensemble, 3, use=None)
+        self.boot_listed_alone(ensemble, 1, write_data)
+        self.restart(ensemble, 1, 3, 2)
+        self.assert_survives(ensemble, 1)
+
+    @unittest.skipUnless(IS_TROUPE, "the two other ZooKeeper servers are a quorum, and lose the data")
+    def test_such_a_machine_has_grown_by_the_empty_one_before_the_standalone_server_restarts(self):
+        ensemble = self.machines()
+        self.boot_standalone(ensemble, 1, write_data)
+        self.boot_listed_alone(ensemble, 3)
+        ensemble.start(3, 2)
+        ensemble.wait_for(lambda: ensemble.mode(3) == "leader" and ensemble.mode(2) == "follower", "two nodes serve")
+        ensemble.start(1)
+        self.assert_survives(ensemble, 1)
+
+    def test_a_seeded_machine_is_started_twice_while_the_standalone_server_takes_more_writes(self):
+        ensemble = self.machines()
+        self.boot_standalone(ensemble, 1, lambda client: client.create("/app"))
+        DiskSnapshot(ensemble, 1).copy_to(ensemble, 3)
+        for _ in range(2):
+            self.boot_standalone(ensemble, 3)
+        self.boot_standalone(ensemble, 1, lambda client: [client.create(f"/later-{i}") for i in range(20)] + [write_data(client)])
+        ensemble.reset_configuration()
+        self.restart(ensemble, 1, 3, 2)
+        self.assert_survives(ensemble, 1)
+
+    def test_a_new_machine_has_a_znode_from_a_smoke_test(self):
+        ensemble = self.machines()
+        self.boot_standalone(ensemble, 1, write_data)
+        self.boot_standalone(ensemble, 3, lambda client: client.create("/smoke"))
+        self.boot_standalone(ensemble, 3, use=None)
+        if IS_TROUPE:
+            self.restart(ensemble, 1, 3, 2)
+            follow_remedy(self, ensemble, 3, "trees-differ", 0, "To keep the tree of node 1")
+            wait_until_healthy(ensemble)
+            self.assert_children(ensemble, "/app", ["before"])
+            self.assertIn("/smoke", harness.run("tree", f"--data={ensemble.data(3)}/troupe/damaged")[1])
+        else:  # It compares only zxids, and would serve both trees.
+            ensemble.wipe(3)
+            self.restart(ensemble, 1, 3, 2)
+            self.assert_survives(ensemble, 1)
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids, and would serve both trees")
+    def test_clients_have_written_to_two_machines_that_listed_only_themselves(self):
+        ensemble = self.machines()
+        self.boot_listed_alone(ensemble, 1, write_data)
+        self.boot_listed_alone(ensemble, 3, lambda client: client.create("/smoke"))
+        self.restart(ensemble, 1, 3, 2)
+        follow_remedy(self, ensemble, 3, "trees-differ", 0, "To keep the tree of node 1")
+        wait_until_healthy(ensemble)
+        self.assert_children(ensemble, "/app", ["before"])
 
     def test_three_unused_servers_form_an_ensemble(self):
         ensemble = self.machines()

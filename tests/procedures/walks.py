@@ -5,16 +5,19 @@ import os
 import random
 import re
 import shutil
+import signal
 import threading
 
 from kazoo.exceptions import KazooException
 
 import harness
 from address_styles import STYLES, StyledScenario
+from lone_starts import LoneStartScenario
 from remedies import IS_TROUPE
 from scenario import HIGHEST_ID, DiskSnapshot
 
-PROCEDURES = ("replace_machine", "change_observers", "change_voters", "wipe", "seed_from_peer", "push_wrong_files")
+PROCEDURES = ("replace_machine", "change_observers", "change_voters", "wipe", "seed_from_peer", "push_wrong_files",
+              "replace_by_reload", "lend_id", "boot_unused")
 
 
 class Writer(threading.Thread):
@@ -36,7 +39,7 @@ class Writer(threading.Thread):
         harness.wait_until(lambda: len(self.acknowledged) > before, f"a write succeeds {when}", 2 * harness.PATIENCE_S)
 
 
-class Walks(StyledScenario):
+class Walks(StyledScenario, LoneStartScenario):
     def walk(self, seed, steps, first=()):
         self.chance = random.Random(seed)
         self.servers = ensemble = self.styled(STYLES[seed % len(STYLES)])
@@ -96,6 +99,46 @@ class Walks(StyledScenario):
         self.servers.moved[node] = self.new_network().format(node)
         self.roll(self.servers.nodes)
 
+    def replace_by_reload(self):
+        if not IS_TROUPE:  # ZooKeeper has no reload.
+            return self.replace_machine()
+        ensemble = self.servers
+        node = self.chance.choice(self.voters())
+        self.erase(node)
+        ensemble.moved[node] = self.new_network().format(node)
+        ensemble.reset_configuration()
+        self.writer.client.set_hosts(ensemble.connect)
+        ensemble.signal(signal.SIGHUP)
+        ensemble.start(node)
+
+    def lend_id(self):
+        """An empty machine that no other file names serves under the id of a stopped voter, and keeps running when that is back."""
+        ensemble = self.servers
+        node = max(self.voters())
+        stray = self.machines()
+        stray.nodes, stray.observers = list(ensemble.nodes), set(ensemble.observers)
+        stray.moved = {other: ensemble.address(other)[0] for other in ensemble.nodes if other != node}
+        stray.reset_configuration(node)
+        ensemble.stop(node)
+        stray.start(node)
+        if len(self.voters()) % 2 == 1:  # Otherwise Troupe does not admit it.
+            ensemble.wait_for(lambda: stray.mode(node), "the stray has joined")
+        ensemble.up()
+        stray.kill(node)
+
+    def boot_unused(self):
+        """A rebuilt machine boots alone, in another network, before it gets its file."""
+        ensemble = self.servers
+        node = self.chance.choice(self.voters())
+        self.erase(node)
+        home = ensemble.address(node)[0]
+        ensemble.moved[node] = self.new_network().format(node)
+        ensemble.reset_configuration(node)
+        self.chance.choice([self.boot_listed_alone, self.boot_listed_alone, self.boot_standalone])(ensemble, node, use=None)
+        ensemble.moved[node] = home
+        ensemble.reset_configuration(node)
+        ensemble.up(node)
+
     def change_observers(self):
         voters = self.voters()
         self.servers.observers = set() if self.servers.observers else {self.free_id()}
@@ -146,7 +189,7 @@ if seeds := os.environ.get("WALK_SEEDS"):
         add_walk(one, 5)
 else:
     add_walk(0, 0, "push_wrong_files", "replace_machine")
-    add_walk(1, 1)
+    add_walk(1, 0, "lend_id", "replace_by_reload", "boot_unused")
     add_walk(2, 0, "change_voters")
     add_walk(3, 1, "change_observers")
     add_walk(4, 1, "change_observers")

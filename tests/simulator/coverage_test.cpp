@@ -141,6 +141,7 @@ event_names procedure_events() {
           "operator: lose a majority",
           "operator: auto-bootstrap = false",
           "operator: stop halfway",
+          "operator: move by edited files",
           "operator: replace two machines",
           "retired machine booted",
           "earlier directory put back",

@@ -165,9 +165,13 @@ TEST_CASE("a wiped node that has got only the beginning of the history does not 
   CHECK(wiped.peer.current_epoch() == 0);
 }
 
-TEST_CASE("a single node that bootstrapped itself gives way only to an older ensemble that serves and lists it") {
-  const auto gives_way = [](const ensemble_identity& ours, const log_record& theirs, bool serving) {
-    node single(1, 1, log_with(founding({{1}}, ours)));
+TEST_CASE(
+    "a single node that bootstrapped itself gives way to an ensemble that serves and lists it, unless clients wrote") {
+  const auto gives_way = [](const ensemble_identity& ours, const log_record& theirs, bool serving,
+                            zxid_t last_write = 0) {
+    auto log = log_with(founding({{1}}, ours));
+    log.last_client_write = last_write;
+    node single(1, 1, log);
     single.link(2);
     single.hear(2, 0, introduction{theirs, serving});
     CHECK(single.dropped(2) != single.fx.set_aside);
@@ -178,7 +182,12 @@ TEST_CASE("a single node that bootstrapped itself gives way only to an older ens
   CHECK(gives_way(younger_ensemble, grown(older_ensemble), true));
   CHECK_FALSE(gives_way(younger_ensemble, grown(older_ensemble), false));
   CHECK_FALSE(gives_way(younger_ensemble, founding({{2}, {3}}, older_ensemble), true));
-  CHECK_FALSE(gives_way(older_ensemble, grown(younger_ensemble), true));
+  CHECK(gives_way(older_ensemble, grown(younger_ensemble), true));
+  CHECK_FALSE(gives_way(older_ensemble, grown(younger_ensemble), true, founded_at + 1));
+  CHECK_FALSE(gives_way(younger_ensemble, grown(older_ensemble), true, founded_at + 1));
+  auto clone = younger_ensemble;
+  clone.ancestors = {{older_ensemble.id, founded_at}};
+  CHECK(gives_way(clone, grown(older_ensemble), true, founded_at + 1));
   CHECK_FALSE(gives_way(on_purpose, grown(older_ensemble), true));
 }
 

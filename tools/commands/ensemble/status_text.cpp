@@ -28,7 +28,7 @@ std::string level_cell(const status::node_report& report) {
 std::string role_row(const surveyed_ensemble& surveyed, const status::node_entry& node) {
   const auto& view = surveyed.now.view;
   const auto name = fmt::format("node-{}", node.id);
-  const auto address = node.client_address.port != 0 ? printable(node.client_address.text()) : "-";
+  const auto address = node.client_address.port != 0 ? printable(view.client_address_of(node).text()) : "-";
   const auto process = surveyed.pids.find(node.id);
   const bool runs = process != surveyed.pids.end();
   const auto pid = runs ? std::to_string(process->second) : "-";
