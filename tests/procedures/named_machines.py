@@ -41,6 +41,9 @@ class NamedMachines(EditScenario):
         else:  # It has no reload.
             self.restart(ensemble, 1, 2)
         ensemble.up()
+        self.wait_for_members(ensemble)
+        if not IS_TROUPE:  # ZooKeeper shows the new address only in `conf`.
+            return
         for node in ensemble.nodes:
             client = self.client(ensemble, node)
             ensemble.wait_for(lambda: ensemble.host(3) in client.get("/zookeeper/config")[0].decode(), "the znode has it")
