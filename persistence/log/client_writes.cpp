@@ -13,7 +13,9 @@ namespace {
 
 constexpr std::size_t max_searched_bytes = std::size_t{16} << 20;
 
-zxid_t last_client_write_after(log_store& log, zxid_t after) {
+std::optional<zxid_t> last_client_write_after(log_store& log, zxid_t after) {
+  // A read of a corrupt record would stop the log, although the peers may repair it.
+  if (!log.damaged(after).empty()) return std::nullopt;
   constexpr std::size_t read_bytes = std::size_t{1} << 20;
   zxid_t found = 0;
   for (const auto last = log.state().last; after < last;) {
