@@ -24,6 +24,7 @@ struct Deployment {
   pid @5 :UInt32;
   issuedCertificates @6 :List(Text);
   isDrill @7 :Bool;
+  container @8 :Text;
 }
 
 struct LearnerReport {

@@ -150,6 +150,14 @@ void write_start_record(const std::filesystem::path& data_dir, const start_flags
   persistence::write_at(descriptor, file, text, 0);
 }
 
+bool was_started_with_setting(const std::filesystem::path& data_dir, const std::string& key) try {
+  return std::ranges::any_of(read_start_entries(data_dir), [&](const start_entry& entry) {
+    return entry.first == "set" && key_of_setting(entry.second) == key;
+  });
+} catch (const std::runtime_error&) {
+  return false;
+}
+
 start_flags adopt_start_record(const std::filesystem::path& data_dir) {
   const auto entries = read_start_entries(data_dir);
   for (const auto& variable : settings_in_environment()) {

@@ -25,6 +25,9 @@ std::filesystem::path start_record_file(const std::filesystem::path& data_dir);
 void write_start_record(const std::filesystem::path& data_dir, const start_flags&,
                         const std::vector<std::string>& jaas_properties);
 
+/// Whether the last start had this key as a --set flag. False if this user cannot read a valid record.
+bool was_started_with_setting(const std::filesystem::path& data_dir, const std::string& key);
+
 /// Gives this process the recorded working directory and variables, so it must run before any other thread.
 /// Throws std::runtime_error.
 start_flags adopt_start_record(const std::filesystem::path& data_dir);

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <utility>
 
+#include "actors/node/container.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
@@ -99,6 +100,8 @@ status::deployment detect_deployment(const node_config& config, const start_flag
   } else if (std::getenv("NOTIFY_SOCKET") != nullptr) {
     found.started_by = kind::systemd;
     found.name = systemd_unit();
+  } else if (::getpid() == main_process_id()) {
+    found.container = container_id();
   }
   update_start_record(found, flags, config);
   return found;

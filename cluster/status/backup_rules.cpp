@@ -22,7 +22,8 @@ finding no_backups(const ensemble_view& view) {
     return found;
   }
   found.remedies.push_back(
-      {"Add `backup = {to = \"DIRECTORY\"}` to the configuration of every node, and restart one node at a time.",
+      {"Add `backup = {to = \"DIRECTORY\"}` to the configuration of every node, and restart one node at a time." +
+           node.edit_note(),
        node.safe_restart()});
   return found;
 }

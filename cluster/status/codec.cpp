@@ -82,6 +82,7 @@ void write(wire::Deployment::Builder to, const deployment& from) {
   to.setIsDrill(from.is_drill);
   to.setDataDir(from.data_dir.c_str());
   to.setPid(from.pid);
+  to.setContainer(from.container.c_str());
   auto files = to.initIssuedCertificates(size_of(from.issued_certificates));
   for (unsigned i = 0; i < files.size(); ++i) files.set(i, from.issued_certificates[i].c_str());
 }
@@ -95,6 +96,7 @@ deployment read(wire::Deployment::Reader from) {
   to.is_drill = from.getIsDrill();
   to.data_dir = read_text(from.getDataDir());
   to.pid = from.getPid();
+  to.container = read_text(from.getContainer());
   for (const auto file : limited(from.getIssuedCertificates())) to.issued_certificates.push_back(read_text(file));
   return to;
 }

@@ -17,6 +17,11 @@ std::string sibling_pod(const std::string& other, node_id other_id, node_id id) 
   return other.substr(0, other.size() - suffix.size()) + "-" + std::to_string(id - 1);
 }
 
+/// Nodes of earlier releases report no container, but nothing else makes a node process 1.
+bool is_in_container(const deployment& deployed) {
+  return deployed.started_by == started_by::foreground && (!deployed.container.empty() || deployed.pid == 1);
+}
+
 /// What another node's deployment suggests about that of node `id`.
 deployment deployed_like(const deployment& other, node_id other_id, node_id id) {
   deployment guess;
@@ -32,6 +37,10 @@ deployment deployed_like(const deployment& other, node_id other_id, node_id id) 
     guess.config_file = other.config_file;
   } else if (other.started_by == started_by::kubernetes) {
     guess.name = sibling_pod(other.name, other_id, id);
+    guess.config_file = other.config_file;
+    guess.data_dir = other.data_dir;
+  } else if (is_in_container(other)) {
+    guess.pid = 1;
     guess.config_file = other.config_file;
     guess.data_dir = other.data_dir;
   }
@@ -91,7 +100,10 @@ node_commands::node_commands(const ensemble_view& view, node_id id) : id_(id) {
   http_url_ = (report->http_tls ? "https://" : "") + address.text();
 }
 
+bool node_commands::runs_in_container() const { return is_in_container(deployed_); }
+
 std::string node_commands::start() const {
+  if (runs_in_container()) return "docker start " + container();
   switch (deployed_.started_by) {
     case started_by::troupe_up:
       return "troupe up --dir=" + shell_word(deployed_.name);
@@ -107,6 +119,7 @@ std::string node_commands::start() const {
 }
 
 std::string node_commands::stop() const {
+  if (runs_in_container()) return "docker stop " + container();
   switch (deployed_.started_by) {
     case started_by::troupe_up:
       return "troupe down --dir=" + shell_word(deployed_.name) + " --node=" + std::to_string(id_);
@@ -121,6 +134,7 @@ std::string node_commands::stop() const {
 }
 
 std::string node_commands::restart() const {
+  if (runs_in_container()) return "docker restart " + container();
   switch (deployed_.started_by) {
     case started_by::troupe_up:
       return stop() + " && " + start();
@@ -138,14 +152,15 @@ std::string node_commands::restart() const {
 
 std::string node_commands::while_stopped(const std::string& command) const {
   if (deployed_.started_by == started_by::kubernetes) return command;
+  if (runs_in_container()) return stop() + " && " + on_files(command) + " && " + start();
   const auto wait = deployed_.started_by == started_by::foreground ? " && tail --pid=" + pid() + " -f /dev/null" : "";
   return stop() + wait + " && " + command + " && " + start();
 }
 
 std::string node_commands::forced_restart() const {
   if (deployed_.started_by == started_by::kubernetes) return restart() + " --grace-period=10";
-  // systemd and `troupe down` send SIGKILL by themselves.
-  if (deployed_.started_by != started_by::foreground) return restart();
+  // systemd, Docker and `troupe down` send SIGKILL by themselves.
+  if (deployed_.started_by != started_by::foreground || runs_in_container()) return restart();
   return "kill -KILL " + pid() + " && tail --pid=" + pid() + " -f /dev/null && " + start();
 }
 
@@ -161,8 +176,16 @@ std::string node_commands::reload() const {
 }
 
 std::string node_commands::on_node(const std::string& command) const {
+  if (runs_in_container()) return "docker exec " + container() + " sh -c " + shell_word(command);
   if (deployed_.started_by != started_by::kubernetes) return command;
   return "kubectl exec " + pod_arguments(deployed_) + " -- sh -c " + shell_word(command);
+}
+
+std::string node_commands::on_files(const std::string& command) const {
+  if (!runs_in_container()) return on_node(command);
+  // Nothing can run in a stopped container, so this starts another one with the same image, user and volumes.
+  return "docker run --rm --volumes-from " + container() +
+         " $(docker inspect -f '--user={{.Config.User}} {{.Image}}' " + container() + ") sh -c " + shell_word(command);
 }
 
 std::string node_commands::for_ensemble(const std::string& arguments) const {
@@ -175,6 +198,7 @@ std::string node_commands::for_node(const std::string& arguments) const {
 }
 
 std::string node_commands::for_node_with_input(const std::string& arguments) const {
+  if (runs_in_container()) return "docker exec -it " + container() + " troupe " + arguments + " " + config_option();
   if (deployed_.started_by != started_by::kubernetes) return for_node(arguments);
   return "kubectl exec -it " + pod_arguments(deployed_) + " -- troupe " + arguments + " " + config_option();
 }
@@ -192,6 +216,17 @@ std::string node_commands::config_option() const {
   if (has_start_record(deployed_)) return "--as-started=" + shell_word(deployed_.name);
   return (deployed_.is_zoo_cfg ? "--zoo-cfg=" : "--config-file=") + config_file();
 }
+
+std::string node_commands::edit_note() const {
+  if (!runs_in_container()) return {};
+  // The image's entry point writes this file at each start.
+  const bool is_generated = deployed_.config_file.ends_with("/troupe-zoo.cfg");
+  return std::string(is_generated ? " This container has no file to edit: change its variables or arguments, and"
+                                  : " If you change the container's variables, arguments, mounts or limits,") +
+         " recreate it in place of the command, as `docker compose up -d SERVICE` does.";
+}
+
+std::string node_commands::container() const { return word_or(deployed_.container, "CONTAINER"); }
 
 std::string node_commands::pid() const { return deployed_.pid == 0 ? "PID" : std::to_string(deployed_.pid); }
 

@@ -17,6 +17,8 @@ class node_commands {
 
   const deployment& deployed() const { return deployed_; }
   bool shares_machine_with_all() const { return deployed_.started_by == deployment::kind::troupe_up; }
+  /// The node is the main process of a container that is not a pod. Its commands are for the container's host.
+  bool runs_in_container() const;
 
   std::string start() const;
   /// Empty for a pod, which Kubernetes would start again.
@@ -31,6 +33,8 @@ class node_commands {
   std::string reload() const;
   /// Runs a command where the node's files are.
   std::string on_node(const std::string& command) const;
+  /// The same for a node that may be stopped.
+  std::string on_files(const std::string& command) const;
   /// `troupe ARGUMENTS` with the option that names the ensemble.
   std::string for_ensemble(const std::string& arguments) const;
   /// `troupe ARGUMENTS` with the option that names the node's configuration file.
@@ -43,9 +47,12 @@ class node_commands {
   std::string data_dir() const;
   std::string config_file() const;
   std::string config_option() const;
+  /// For the end of a remedy that changes the configuration: what a container needs besides. Otherwise it is empty.
+  std::string edit_note() const;
 
  private:
   std::string pid() const;
+  std::string container() const;
 
   node_id id_;
   deployment deployed_;

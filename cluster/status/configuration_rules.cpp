@@ -55,16 +55,21 @@ void diagnose_releases(const ensemble_view& view, std::vector<finding>& out) {
   const bool is_foreground = node_commands(view, next).deployed().started_by == deployment::kind::foreground;
   const node_commands checker(view, is_foreground ? next : command_node(view));
   finding found{"mixed-releases", severity::warning, 0, "the nodes run different releases: " + joined(parts, "; ")};
-  auto command = node_commands(view, next).restart();
+  // A restart would keep a container's image.
+  const bool is_container = node_commands(view, next).runs_in_container();
+  auto command = is_container ? "" : node_commands(view, next).restart();
   std::vector<node_id> others;
   for (const auto& member : view.members.members)
     if (member.id != next) others.push_back(member.id);
   if (view.members.quorum(others))
-    command.insert(0, checker.for_ensemble("status --safe-to-stop=" + std::to_string(next)) + " && ");
-  found.remedies.push_back({"Finish the rolling upgrade, one node at a time: install the release for " +
-                                node_text(next) + ", and restart it.",
-                            command,
-                            {action::upgrade_node, {next}}});
+    command.insert(
+        0, checker.for_ensemble("status --safe-to-stop=" + std::to_string(next)) + (is_container ? "" : " && "));
+  const std::string last_step =
+      is_container ? ", by recreating its container with the new image once it is safe to stop." : ", and restart it.";
+  found.remedies.push_back(
+      {"Finish the rolling upgrade, one node at a time: install the release for " + node_text(next) + last_step,
+       command,
+       {action::upgrade_node, {next}}});
   out.push_back(std::move(found));
 }
 
@@ -74,7 +79,7 @@ finding held_level(const ensemble_view& view, const node_report& report) {
                 "max-feature-level on " + node_text(report.id) + " holds the ensemble at feature level " +
                     std::to_string(report.max_level) + " of " + std::to_string(report.known_level)};
   found.remedies.push_back({"When you no longer need a rollback, remove max-feature-level from " + node.config_file() +
-                                ", and restart the node.",
+                                ", and restart the node." + node.edit_note(),
                             node.safe_restart()});
   return found;
 }

@@ -16,9 +16,9 @@ bool runs_in_pod(const node_commands& node) { return node.deployed().started_by 
 remedy resync(const ensemble_view& view, node_id id, std::string text) {
   const node_commands node(view, id);
   // The request comes after the stop, so that a command that fails does not leave it for a later start.
-  const auto request = node.on_node("touch " + node.data_dir() + "/resync");
+  const auto request = "touch " + node.data_dir() + "/resync";
   return {std::move(text),
-          runs_in_pod(node) ? request + " && " + node.restart() : node.while_stopped(request),
+          runs_in_pod(node) ? node.on_node(request) + " && " + node.restart() : node.while_stopped(request),
           {action::resync_node, {id}}};
 }
 
@@ -31,7 +31,7 @@ remedy keep_own_data(const ensemble_view& view, const std::vector<node_id>& wipe
               ", and run this on each of those machines, or they would later serve a second tree. Then run `" +
               recover + "` on the machine of " + self +
               ", and start them again. Their present data moves to their folder `damaged`.",
-          other.on_node("touch " + other.data_dir() + "/resync")};
+          other.on_files("touch " + other.data_dir() + "/resync")};
 }
 
 finding fenced_node(const ensemble_view& view, const node_report& report) {
@@ -104,9 +104,9 @@ finding misplaced_node(const ensemble_view& view, const node_report& report) {
                                 (view.is_serving() ? node_text(view.leader()) : "a node that serves") + ".",
                             serving.for_ensemble("member address " + std::to_string(report.id) + " " + address)});
   if (is_elsewhere)
-    found.remedies.push_back(
-        {"If only its configuration file is out of date, write " + expected + " into it, and restart the node.",
-         node_commands(view, report.id).restart()});
+    found.remedies.push_back({"If only its configuration file is out of date, write " + expected +
+                                  " into it, and restart the node." + node_commands(view, report.id).edit_note(),
+                              node_commands(view, report.id).restart()});
   found.remedies.push_back(stop);
   return found;
 }
@@ -120,7 +120,8 @@ finding unlisted_member(const ensemble_view& view, node_id id) {
     found.remedies.push_back(
         {"If it was left behind on purpose, remove it.", node.for_ensemble("member remove " + std::to_string(id))});
   found.remedies.push_back(
-      {"If it still belongs, list it in " + node.config_file() + ", and restart this node.", node.safe_restart()});
+      {"If it still belongs, list it in " + node.config_file() + ", and restart this node." + node.edit_note(),
+       node.safe_restart()});
   // This comes last, because on a member whose file was cut short it would fence the other members.
   if (!view.is_serving() && std::ranges::count(view.members.members, false, zab::is_unlisted) <= 1)
     found.remedies.push_back(

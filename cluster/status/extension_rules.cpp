@@ -42,8 +42,9 @@ void diagnose_extensions_of(const ensemble_view& view, const node_entry& node, s
 
   const auto add = [&](const char* id, const std::string& summary, const std::string& advice) {
     finding found{id, severity::warning, node.id, node_text(node.id) + summary};
+    const node_commands commands(view, node.id);
     found.remedies.push_back(
-        {advice + ", and restart " + node_text(node.id) + ".", node_commands(view, node.id).safe_restart()});
+        {advice + ", and restart " + node_text(node.id) + "." + commands.edit_note(), commands.safe_restart()});
     out.push_back(std::move(found));
   };
   if (!suspended.empty()) add("request-type-suspended", " refuses calls of " + suspended, "Fix the plug-in");

@@ -62,7 +62,8 @@ remedy write_members(const ensemble_view& view, node_id id, zab::membership list
     return {"Set the chart's value `replicaCount`, or the ConfigMap of a manifest, so that the pods get `" +
             members_setting(list, node.deployed().is_zoo_cfg) + "`."};
   return {"Write `" + members_setting(list, node.deployed().is_zoo_cfg) + "` into " + node.config_file() +
-              (node.deployed().is_zoo_cfg ? ", one entry on each line" : "") + ", and reload the node.",
+              (node.deployed().is_zoo_cfg ? ", one entry on each line" : "") + ", and reload the node." +
+              node.edit_note(),
           node.reload()};
 }
 

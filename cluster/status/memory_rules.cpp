@@ -84,9 +84,10 @@ remedy raise_memory(const ensemble_view& view, node_id id) {
   const auto text = "Raise `memory` in " + node.config_file() + ", or the limit of its container, and ";
   const remedy_step step{action::raise_memory, {id}};
   if (process_of(view, id) == process_state::hangs)
-    return {text + "restart " + node_text(id) + ", which hangs.", node.forced_restart(), step};
-  if (!view.is_down(id)) return {text + "restart " + node_text(id) + ".", node.safe_restart(), step};
-  return {text + "start " + node_text(id) + ". If it runs already, check its network connection.", node.start(), step};
+    return {text + "restart " + node_text(id) + ", which hangs." + node.edit_note(), node.forced_restart(), step};
+  if (!view.is_down(id)) return {text + "restart " + node_text(id) + "." + node.edit_note(), node.safe_restart(), step};
+  return {text + "start " + node_text(id) + ". If it runs already, check its network connection." + node.edit_note(),
+          node.start(), step};
 }
 
 bool is_outgrown(const ensemble_view& view, node_id id) {

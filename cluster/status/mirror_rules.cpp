@@ -31,7 +31,7 @@ finding mirror_not_in_sync(const ensemble_view& view, node_id id) {
        "waits for that, or prints the obstacle.",
        wait});
   found.remedies.push_back({"If ZooKeeper has a leader that the node cannot connect to, correct the `mirror` keys in " +
-                                node.config_file() + ", and restart the node.",
+                                node.config_file() + ", and restart the node." + node.edit_note(),
                             node.restart()});
   found.remedies.push_back(
       {"If a cut-over has begun and cannot finish, stop all ZooKeeper servers for good. Then copy the dataDir of a "

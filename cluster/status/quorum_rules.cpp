@@ -155,7 +155,7 @@ void add_offline_recovery(const ensemble_view& view, const electorate& voters, s
       is_pod ? "stop all nodes with the chart's value diagnosticMode.enabled, " : "stop all nodes, ";
   to.push_back({condition + stopping + copying + "run this for " + node_text(newest->id) +
                     ", and start the other nodes with empty data directories." + loss,
-                node.on_node("troupe recover --data=" + node.data_dir() + copies + options),
+                node.on_files("troupe recover --data=" + node.data_dir() + copies + options),
                 {action::recover, {newest->id}},
                 true});
 }
@@ -193,7 +193,7 @@ remedy choose_data(const ensemble_view& view, const std::vector<node_id>& foreig
               " shows a leader, choose the data to keep: after a restore, that of one restored node. Stop all nodes "
               "that have other data, run this on each of them, and only then start them. Their data moves to the "
               "folder `damaged`.",
-          node.on_node("touch " + node.data_dir() + "/resync")};
+          node.on_files("touch " + node.data_dir() + "/resync")};
 }
 
 finding lack_of_voters(const ensemble_view& view, const electorate& voters) {

@@ -124,7 +124,7 @@ remedy repair_checkpoint_volume(const ensemble_view& view, node_id id) {
   const bool is_pod = node.deployed().started_by == deployment::kind::kubernetes;
   return {"Repair the volume of " + node.data_dir() + "/state on " + node_text(id) +
               ". The kernel log of its machine names a device that hangs.",
-          is_pod ? node.start() : node.on_node("dmesg | tail"),
+          is_pod ? node.start() : "dmesg | tail",
           {action::repair_checkpoint_volume, {id}}};
 }
 

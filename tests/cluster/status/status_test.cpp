@@ -786,11 +786,33 @@ TEST_CASE("commands fit the deployment, and quote what a peer has reported") {
   s.view.find(1)->deployed.reset();
   CHECK(node_commands(s.view, 1).start() == "kubectl describe pod -n prod troupe-0");
   deployed.started_by = deployment::kind::foreground;
+  deployed.pid = 2;
   deployed.name = "/my data";
   CHECK(node_commands(s.view, 2).start() == "troupe node --as-started='/my data'");
   CHECK(node_commands(s.view, 2).for_node("backup list") == "troupe backup list --as-started='/my data'");
   deployed.name.clear();
   CHECK(node_commands(s.view, 2).start() == "troupe node --config-file='/etc/a b'\\''; x' <ITS-OTHER-FLAGS>");
+}
+
+TEST_CASE("no command for a container ends the shell that runs it") {
+  scene s;
+  auto& deployed = s.view.find(1)->deployed.value();
+  deployed = {
+      .name = "/data", .config_file = "/data/troupe-zoo.cfg", .data_dir = "/data", .pid = 7, .container = "c0ffee"};
+  const node_commands node(s.view, 1);
+  CHECK(node.restart() == "docker restart c0ffee");
+  CHECK(node.forced_restart() == node.restart());
+  CHECK(node.reload() == "docker exec c0ffee sh -c 'kill -HUP 7'");
+  CHECK(node.for_node_with_input("recover") == "docker exec -it c0ffee troupe recover --as-started=/data");
+  CHECK(node.while_stopped("touch a") ==
+        "docker stop c0ffee && docker run --rm --volumes-from c0ffee $(docker inspect -f '--user={{.Config.User}} "
+        "{{.Image}}' c0ffee) sh -c 'touch a' && docker start c0ffee");
+  CHECK(node.edit_note().starts_with(" This container has no file to edit"));
+  s.view.find(2)->deployed.reset();
+  CHECK(node_commands(s.view, 2).start() == "docker start CONTAINER");
+  // A node of an earlier release.
+  deployed = {.name = "/data", .pid = 1};
+  CHECK(node_commands(s.view, 1).restart() == "docker restart CONTAINER");
 }
 
 TEST_CASE("the tracker logs a finding once it lasts, repeats it rarely, and keeps its age") {

@@ -9,6 +9,7 @@
 #include "persistence/backup/operations/recovery.hpp"
 #include "persistence/directory/pause.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/configuration_check.hpp"
 #include "tools/commands/backup/plan_text.hpp"
 #include "tools/commands/backup/running_nodes.hpp"
 #include "tools/commands/backup/short_help.hpp"
@@ -173,9 +174,10 @@ int recover_directories(recover_options& o) {
 }
 
 /// Unlike the other commands, this one also takes the file of a node without `backup`, and another repository beside it.
-void complete_optional_repository(backup_place& place) {
+void complete_optional_repository(backup_place& place, bool is_of_configured_node) {
   if (place.source.empty()) return complete(place);
   auto node = config_of(place.source);
+  if (is_of_configured_node) require_configuration_of_node(place.source, node);
   if (!node.backup.on() || place.config.on()) place.source = {};
   complete(place);
   place.node = std::move(node);
@@ -222,7 +224,7 @@ int recover_configured_node(recover_options& o, const node_config& node) {
 
 int recover(recover_options& o) {
   require_separate_directories(o.into);
-  complete_optional_repository(o.place);
+  complete_optional_repository(o.place, o.data.empty() && o.into.empty());
   if (o.choice == backup::recovery_choice::repository && !o.place.is_named())
     throw usage_error("recover: --repository=WHERE is missing");
   if (!o.data.empty()) return recover_directories(o);

@@ -12,6 +12,7 @@
 #include "persistence/log/high_water.hpp"
 #include "persistence/store/log_store.hpp"
 #include "tools/commands/backup/command_environment.hpp"
+#include "tools/commands/backup/configuration_check.hpp"
 #include "tools/commands/backup/plan_text.hpp"
 #include "tools/commands/backup/restore_directory.hpp"
 #include "tools/commands/backup/running_nodes.hpp"
@@ -119,6 +120,7 @@ void await_session(backup::environment& env, const node_source& node) {
 
 void restore_ensemble(backup::environment& env, const restore_options& o, const node_config& node) {
   require_owner_rights(node);
+  require_configuration_of_node(o.place.source, node);
   running_nodes channel(node);
   backup::replacement operation(
       env, channel,

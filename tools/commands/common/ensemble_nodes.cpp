@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "actors/config/listen_addresses.hpp"
+#include "actors/node/container.hpp"
 #include "actors/node/start_record.hpp"
 #include "base/text.hpp"
 #include "cluster/members/member_lines.hpp"
@@ -79,7 +80,8 @@ status::deployment deployment_of(const node_source& source, const node_config& c
           .name = is_recorded ? std::filesystem::absolute(config.data_dir).string() : "",
           .config_file = std::filesystem::absolute(source.file()).string(),
           .is_zoo_cfg = !source.zoo_cfg.empty(),
-          .data_dir = config.data_dir.string()};
+          .data_dir = config.data_dir.string(),
+          .container = container_node_source().has_file_of(source) ? actors::container_id() : ""};
 }
 
 operations::surveyed_ensemble survey_directory(const ensemble_options& options) {

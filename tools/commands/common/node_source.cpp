@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/kerberos/environment.hpp"
+#include "actors/node/container.hpp"
 #include "actors/node/start_record.hpp"
 #include "base/text.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -50,11 +51,31 @@ std::string service_options() {
   return is_quoted ? joined(service_words(options), " ") : options;
 }
 
-/// Beside a zoo.cfg, keys such as `backup` are flags of the service. A command that names the service's file means them too.
+/// Empty if the words name no file that this user can read.
+node_source source_in_words(const std::vector<std::string>& words) {
+  node_source found;
+  for (std::size_t at = 0; at < words.size(); ++at) {
+    const auto& word = words[at];
+    const auto flag = word.substr(0, word.find('='));
+    if (flag != "--config-file" && flag != "--zoo-cfg" && flag != "--set" && flag != "--property") continue;
+    std::string value;
+    if (flag != word)
+      value = word.substr(flag.size() + 1);
+    else if (++at < words.size())
+      value = words[at];
+    if (flag == "--config-file") found.config_file = value;
+    if (flag == "--zoo-cfg") found.zoo_cfg = value;
+    if (flag == "--set") found.settings.push_back(value);
+    if (flag == "--property") found.definitions.push_back(value);
+  }
+  return ::access(found.file().c_str(), R_OK) == 0 ? found : node_source{};
+}
+
+/// Beside a zoo.cfg, keys such as `backup` are flags of the service or the container. A command that names its file means them too.
 node_source with_service_settings(node_source source) {
-  const auto service = local_node_source();
-  std::error_code ignored;
-  if (source.is_recorded || !std::filesystem::equivalent(service.file(), source.file(), ignored)) return source;
+  auto service = container_node_source();
+  if (!service.has_file_of(source)) service = local_node_source();
+  if (source.is_recorded || !service.has_file_of(source)) return source;
   auto inherited = service.settings;
   std::erase_if(inherited, [&](const std::string& setting) {
     const auto key = setting.substr(0, setting.find('=') + 1);
@@ -78,24 +99,26 @@ node_id id_of_running_node(const node_config& config) {
 
 }  // namespace
 
+bool node_source::has_file_of(const node_source& other) const {
+  std::error_code ignored;
+  return std::filesystem::equivalent(file(), other.file(), ignored);
+}
+
+node_source container_node_source() {
+  const auto words = actors::arguments_of_process(actors::main_process_id());
+  // In a bundle, the loader and its options come before the program.
+  const auto is_node = [](const std::string& program, const std::string& next) {
+    return std::filesystem::path(program).filename() == "troupe" && next == "node";
+  };
+  const auto start = std::ranges::adjacent_find(words, is_node);
+  return source_in_words({start, words.end()});
+}
+
 node_source local_node_source() {
-  const auto words = service_words(service_options());
-  node_source found;
-  for (std::size_t at = 0; at < words.size(); ++at) {
-    const auto& word = words[at];
-    const auto flag = word.substr(0, word.find('='));
-    if (flag != "--config-file" && flag != "--zoo-cfg" && flag != "--set" && flag != "--property") continue;
-    std::string value;
-    if (flag != word)
-      value = word.substr(flag.size() + 1);
-    else if (++at < words.size())
-      value = words[at];
-    if (flag == "--config-file") found.config_file = value;
-    if (flag == "--zoo-cfg") found.zoo_cfg = value;
-    if (flag == "--set") found.settings.push_back(value);
-    if (flag == "--property") found.definitions.push_back(value);
+  if (std::getenv("TROUPE_OPTIONS") == nullptr) {
+    if (auto source = container_node_source(); !source.empty()) return source;
   }
-  return ::access(found.file().c_str(), R_OK) == 0 ? found : node_source{};
+  return source_in_words(service_words(service_options()));
 }
 
 void add_node_source_options(CLI::App& command, node_source& to, const std::string& description) {

@@ -19,6 +19,7 @@ struct node_source {
 
   const std::filesystem::path& file() const { return zoo_cfg.empty() ? config_file : zoo_cfg; }
   bool empty() const { return file().empty(); }
+  bool has_file_of(const node_source&) const;
 };
 
 /// Adds --config-file with this description, --zoo-cfg, --set, -D and --as-started.
@@ -26,7 +27,10 @@ void add_node_source_options(CLI::App&, node_source&, const std::string& descrip
 
 zoo_cfg_result load_node_source(const node_source&, node_actor_config&);
 
-/// The configuration of this machine's service. Empty if there is none that this user can read.
+/// The flags of the node that is the main process of this container. Empty if there is none.
+node_source container_node_source();
+
+/// The configuration of this container's node, or of this machine's service. Empty if there is none that this user can read.
 node_source local_node_source();
 
 /// For commands that talk to a node. Throws usage_error.
