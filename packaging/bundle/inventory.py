@@ -42,6 +42,14 @@ def distribution() -> tuple[str, str]:
     return release["ID"], release.get("VERSION_ID") or release["VERSION_CODENAME"]
 
 
+def trivy_source(name: str, version: str) -> list[dict[str, str]]:
+    """Trivy ignores the qualifier `upstream`. It takes the source package from these properties, with the version in three parts."""
+    epoch, rest = version.split(":", 1) if ":" in version else ("", version)
+    upstream, release = rest.rsplit("-", 1) if "-" in rest else (rest, "")
+    parts = {"SrcName": name, "SrcEpoch": epoch, "SrcVersion": upstream, "SrcRelease": release}
+    return [{"name": f"aquasecurity:trivy:{key}", "value": value} for key, value in parts.items() if value]
+
+
 def library(name: str, version: str, **qualifiers: str) -> dict[str, Any]:
     vendor, release = distribution()
     qualifiers["distro"] = f"{vendor}-{release}"
@@ -62,10 +70,11 @@ def write_sbom(packages: list[Package], bundle: Path, name: str, version: str) -
     for package in packages:
         # Debian's advisories name the source package.
         component = library(package.name, package.version, arch=package.architecture, upstream=f"{package.source}@{package.source_version}")
+        component["properties"] = trivy_source(package.source, package.source_version)
         component["externalReferences"] = [{"type": "license", "url": f"licenses/{package.name}"}]
         add(component, name)
         for source, source_version in package.built_using:
-            add(library(source, source_version, arch="source"), component["bom-ref"])
+            add({**library(source, source_version, arch="source"), "properties": trivy_source(source, source_version)}, component["bom-ref"])
     document = {
         "bomFormat": "CycloneDX",
         "specVersion": "1.5",
