@@ -5,6 +5,8 @@ install(FILES ${CMAKE_SOURCE_DIR}/packaging/node.conf DESTINATION /etc/troupe ${
 install(FILES ${CMAKE_SOURCE_DIR}/packaging/troupe.service DESTINATION lib/systemd/system ${service_files})
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/packaging/container/entrypoint ${CMAKE_SOURCE_DIR}/packaging/container/troupe-pod
         DESTINATION share/troupe/container ${service_files})
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/packaging/container/ DESTINATION share/troupe/container ${service_files}
+        FILES_MATCHING PATTERN *.sh PATTERN *.tsv PATTERN compose EXCLUDE)
 # The pages that messages name, and what they lead to.
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/monitoring DESTINATION share/doc/troupe ${service_files})
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/troupe ${service_files})

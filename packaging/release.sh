@@ -4,6 +4,7 @@
 
 artifacts=$PWD/build/release/packages
 image_packages=(bash busybox-static curl netcat-openbsd ca-certificates)
+health_check_packages=(curl netcat-openbsd wget) # of packaging/container/Containerfile
 
 # Sets preset, executable, package_release, parts and source_parts.
 read_release_arguments() {
@@ -17,10 +18,10 @@ read_release_arguments() {
     case "$command $word" in
       *" --plain") preset=release executable=build/troupe ;;
       *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64") parts+=("$word") ;;
-      "release embedded" | "release kubelet" | "release sbom" | "release publish") parts+=("$word") ;;
+      "release compose" | "release embedded" | "release kubelet" | "release sbom" | "release publish") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
-      "release compose" | "release debian-12" | "release debian-13" | "release debian-testing") source_parts+=("$word") ;;
+      "release compose-from-source" | "release debian-12" | "release debian-13" | "release debian-testing") source_parts+=("$word") ;;
       *) refuse_argument "$word" ;;
     esac
   done
@@ -71,7 +72,7 @@ pack_parts() {
   mkdir -p "$artifacts"
   local part
   for part in "${parts[@]}"; do
-    [[ $part != embedded && $part != kubelet && $part != sbom && $part != publish ]] || continue
+    [[ $part != compose && $part != embedded && $part != kubelet && $part != sbom && $part != publish ]] || continue
     step "pack $part"
     case $part in
       deb)
@@ -92,13 +93,37 @@ pack_parts() {
   du -h "$artifacts"/troupe*
 }
 
+# Installing Debian's packages would start a service. The tests start a daemon of their own (tests/release/engine.py).
+unpack_docker() {
+  install_packages iptables iproute2 libseccomp2 libdevmapper1.02.1 mmdebstrap
+  require_from_conda compose docker-compose docker-compose
+  [ ! -e build/docker/complete ] || return 0
+  mkdir -p build/docker
+  local name names=(docker.io containerd runc tini)
+  # Since Debian 13, the client is a package of its own.
+  [ -z "$(offered_version docker-cli)" ] || names+=(docker-cli)
+  for name in "${names[@]}"; do
+    (cd build/docker && apt-get download -q "$name" && dpkg-deb --extract "$name"_*.deb . && rm "$name"_*.deb)
+  done
+  touch build/docker/complete
+}
+
+make_docker_roots() {
+  local needs
+  ! has_part image || tests/release/docker-root build/docker/zookeeper.tar zookeeper default-jre-headless
+  has_part compose || return 0
+  read -r -a needs < <(dpkg-deb --field "$artifacts"/troupe_*.deb Depends | sed 's/ ([^)]*)//g; s/,//g')
+  tests/release/docker-root build/docker/runtime.tar "${needs[@]}" "${health_check_packages[@]}"
+}
+
 # These parts use no artifact: each compiles the source in a new system, as a new user does.
 test_source_part() {
   install_packages git mmdebstrap
-  if [ "$1" = compose ]; then
-    install_packages "${build_packages[@]}" python3-kazoo python3-yaml iproute2 buildah socat
-    build release troupe
-    TROUPE=$PWD/build/troupe /usr/bin/python3 -B tests/release/compose.py
+  if [ "$1" = compose-from-source ]; then
+    install_packages python3-kazoo python3-yaml
+    unpack_docker
+    tests/release/docker-root build/docker/source.tar "${build_packages[@]}" python3 dpkg-dev file adduser ca-certificates "${health_check_packages[@]}"
+    /usr/bin/python3 -B tests/release/compose_from_source.py
   else
     rm -rf --one-file-system "build/$1"
     tests/release/debian-root "${1#debian-}" "build/$1"
@@ -141,15 +166,17 @@ release() {
     independent_step "$part" test_source_part "$part"
   done
   [ ${#source_parts[@]} = 0 ] || [ ${#parts[@]} != 0 ] || return 0
-  [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image chart sbom publish embedded)
+  [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image compose chart sbom publish embedded)
   local tests skipped=() needed=(python3-kazoo python3-pure-sasl python3-yaml openssl iproute2 debootstrap busybox-static git)
   tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
   ! has_part deb || tests+='|^package/debian$|^release/from_debian$'
+  ! has_part image || tests+='|^release/(swarm|zookeeper_image)$'
   ! has_part embedded || tests+='|^package/'
   has_part deb || skipped=(-E '^package/debian$')
   ! has_part kubelet || tests+='|^release/real_kubelet$' needed+=(qemu-system-x86 mmdebstrap e2fsprogs)
   ! has_part kubelet || has_part chart || parts+=(chart)
   ! has_part publish || has_part chart || parts+=(chart)
+  ! has_part compose || has_part deb || parts+=(deb)
   ! has_part sbom || has_part archive || parts+=(archive)
   ! has_part sbom || has_part image || parts+=(image)
   ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
@@ -163,11 +190,15 @@ release() {
   ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
   ! has_part archive || install_rclone
   ! has_part sbom || require_from_conda syft syft syft
+  ! has_part sbom || require_from_conda trivy trivy trivy
+  [[ $tests != *image* && $tests != *compose* ]] || unpack_docker
   ! has_part publish || require_from_conda actionlint actionlint actionlint
   ! has_part publish || unpack_registry
   pack_parts
   step "tests"
+  [[ $tests != *image* && $tests != *compose* ]] || make_docker_roots
   build release troupe bank
+  ! has_part compose || build release client_actor
   ! has_part deb || build release installed
   ctest --preset release -L release -R "$tests" "${skipped[@]}"
   tests/support/skips.py --strict build/release/Testing/Temporary/LastTest.log

@@ -12,7 +12,8 @@ ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 # A new named volume gets the owner and the mode of the directory at which it is mounted.
 WRITABLE = ["var/lib/troupe", "data", "datalog", "conf"]
 # As in Bitnami's and Confluent's images, the group root may write too. An engine gives that group to a user such as "1001".
-GROUP_WRITABLE = ["bitnami", "bitnami/zookeeper", "bitnami/zookeeper/data", "var/lib/zookeeper", "var/lib/zookeeper/data"]
+GROUP_WRITABLE = ["backups", "bitnami", "bitnami/zookeeper", "bitnami/zookeeper/data", "var/lib/zookeeper", "var/lib/zookeeper/data",
+                  "var/lib/zookeeper/log"]
 # BusyBox's nc lacks options that health checks use.
 PROGRAMS = {"bash": "bash", "busybox": "busybox", "curl": "curl", "nc": "nc.openbsd"}
 FILES = {
@@ -27,9 +28,8 @@ LINKS = {
     "lib64": "opt/troupe/lib",
     "usr/bin/sh": "bash",
     "usr/bin/troupe": "/opt/troupe/bin/troupe",
-    "usr/local/bin/zkCli.sh": "/opt/troupe/bin/troupe",
-    "usr/local/bin/zkServer.sh": "/usr/share/troupe/container/entrypoint",
 }
+SCRIPTS = PACKAGING / "container"
 
 
 def complete_root(root: Path, system: System) -> None:
@@ -39,10 +39,12 @@ def complete_root(root: Path, system: System) -> None:
         (root / directory).mkdir(parents=True)
     for name, text in FILES.items():
         (root / name).write_text(text)
-    for name, target in LINKS.items():
+    commands = [line.split() for line in (SCRIPTS / "links.tsv").read_text().splitlines() if not line.startswith("#")]
+    for name, target in *LINKS.items(), *commands:
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).symlink_to(target)
-    for name in "entrypoint", "troupe-pod":
-        shutil.copy(PACKAGING / "container" / name, root / scripts)
+    for file in SCRIPTS / "entrypoint", SCRIPTS / "troupe-pod", SCRIPTS / "variables.tsv", *SCRIPTS.glob("*.sh"):
+        shutil.copy(file, root / scripts)
     for name, program in PROGRAMS.items():
         system.copy(system.find(f"bin/{program}"), root / "usr/bin" / name, root / "opt/troupe/lib")
     for name in set(output("/bin/busybox", "--list").split()) - {*PROGRAMS, "sh"}:

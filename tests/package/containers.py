@@ -37,6 +37,12 @@ class Containers(unittest.TestCase):
         self.pod = self.set["template"]["spec"]
         self.container, = self.pod["containers"]
 
+    def copy_of_entry_point(self, old, new):
+        scripts = SOURCE / "packaging/container"
+        for file in scripts / "entrypoint", scripts / "variables.tsv", *scripts.glob("*.sh"):
+            self.configuration.with_name(file.name).write_text(file.read_text().replace(old, new))
+        return str(self.configuration.with_name("entrypoint"))
+
     def test_the_image_listens_for_clients_outside(self):
         lines = re.search(r"printf '%s\\n' ((?:'[^']*' ?)+)> /etc/troupe/node.conf", CONTAINER)[1]
         self.configuration.write_text("\n".join(re.findall(r"'([^']*)'", lines)) + "\n")
@@ -45,8 +51,7 @@ class Containers(unittest.TestCase):
         stand_in = self.configuration.with_name("troupe")
         stand_in.symlink_to("/bin/echo")
         # The machine that runs the test may have a file of its own mounted there.
-        script = (SOURCE / "packaging/container/entrypoint").read_text().replace("/proc/self/mountinfo", "/dev/null")
-        started = run("bash", "-c", script, "entrypoint", "--set=id=2",
+        started = run("bash", self.copy_of_entry_point("/proc/self/mountinfo", "/dev/null"), "--set=id=2",
                       env={"PATH": "%s:%s" % (stand_in.parent, os.environ["PATH"]), "ZOO_SERVICE_PORT": "2181"})
         self.assertEqual(started.split(), ["node", "--config-file=/etc/troupe/node.conf", "--set=id=2"])
         holds = values(run(TROUPE, "node", "--config-file=%s" % self.configuration, "--print-config"))
@@ -84,13 +89,13 @@ class Containers(unittest.TestCase):
     def test_a_node_without_a_quorum_is_alive_and_not_ready(self):
         alive, ready = (self.container[probe]["exec"]["command"] for probe in ("livenessProbe", "readinessProbe"))
         healthy = json.loads(re.search(r"^HEALTHCHECK .*\\\n +CMD (.*)$", CONTAINER, re.M)[1])
-        healthy = ["bash", "-c", (SOURCE / "packaging/container/entrypoint").read_text(), *healthy]  # the image's zkServer.sh
         ensemble = harness.Ensemble(2)
         self.addCleanup(ensemble.close)
         port = str(ensemble.address(1)[1])
+        healthy = ["bash", self.copy_of_entry_point("2181", port), *healthy[1:]]
 
         def succeeds(command):
-            return subprocess.run([word.replace("2181", port) for word in command], stderr=subprocess.DEVNULL, timeout=60).returncode == 0
+            return subprocess.run([word.replace("/2181", "/" + port) for word in command], stderr=subprocess.DEVNULL, timeout=60).returncode == 0
 
         ensemble.wait_for_all()
         self.assertEqual([succeeds(command) for command in (alive, ready, healthy)], [True, True, True])

@@ -20,9 +20,9 @@ from artifacts import VERSION, run
 from chart_templates import released_chart
 from cluster_ip import ClusterIp
 from control_plane import ControlPlane
-from image import LoadedImage
 from kept_locks import kept_locks
 from kubelet import GATEWAY, ZOOKEEPER_IMAGE, Kubelet
+from loaded_image import LoadedImage
 from under_writes import UnderWrites
 
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)

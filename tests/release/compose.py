@@ -1,112 +1,144 @@
-"""The services of compose.yaml under buildah, with an image that is compiled from this clone, using the compiler cache in CCACHE_DIR.
+"""compose.yaml on a Docker daemon, with the finished package, and the manual's runbooks as they are written."""
 
-The test stands in for the engine: it gives each service a network namespace, a host name, its volume and its published ports."""
-
-import ctypes
 import json
 import os
-import pathlib
-import subprocess
-import unittest
+import re
+import shutil
 import urllib.request
 
-import yaml
-
 import artifacts
+import engine
 import harness
-from artifacts import run
+import runbook
+from artifacts import BUILD, run
+from engine import attempt, docker
 
-CLONE_NEWNET = 0x40000000
-SERVICES = yaml.safe_load((harness.SOURCE / "compose.yaml").read_text())["services"]
-# Only the test's bridge has these addresses.
-GATEWAY = "10.78.0.1"
-ADDRESSES = {name: f"10.78.0.{number}" for number, name in enumerate(SERVICES, 2)}
+SERVICES = "zoo1", "zoo2", "zoo3"
+CONTAINERFILE = "packaging/container/Containerfile"
+NODE_CONF = "packaging/container/compose/node.conf"
+
+
+def setUpModule():
+    engine.start_daemon()
+    docker("import", BUILD / "docker/runtime.tar", engine.DEBIAN)
 
 
 def fetch(url):
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=harness.PATIENCE_S) as response:
+    with urllib.request.urlopen(url, timeout=harness.PATIENCE_S) as response:
         return response.read().decode()
 
 
-class Compose(unittest.TestCase):
+class Compose(engine.DockerTest):
+    is_built = False
+
     def setUp(self):
-        self.dir = artifacts.scratch()
-        self.buildah = ["buildah", f"--root={self.dir}/root", f"--runroot={self.dir}/run", "--storage-driver=vfs"]
-        self.inside = {}
-        self.build_image()
-        # The build needed the host's network, but the compose file has fixed ports.
-        self.assertEqual(ctypes.CDLL(None).unshare(CLONE_NEWNET), 0)
-        run("ip", "-batch", "-", input=f"link set lo up\nlink add services up type bridge\naddress add {GATEWAY}/24 dev services\n")
-        for name in SERVICES:
-            self.connect(name)
+        super().setUp()
+        self.copy_from_source("compose.yaml", CONTAINERFILE, NODE_CONF)
+        self.ensemble = harness.External("127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183")
+        if not Compose.is_built:
+            # Without a CMakeLists.txt in the context, the Containerfile takes the package.
+            shutil.copy(artifacts.artifact("troupe_*.deb"), self.dir)
+            self.compose("build")
+            Compose.is_built = True
 
-    def build_image(self):
-        # A minimal root stands for Debian's image, so that the test needs no registry.
-        base = run(*self.buildah, "from", "scratch").strip()
-        root = pathlib.Path(run(*self.buildah, "mount", base).strip())
-        run("mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io", "bookworm", root)
-        (root / "etc/dpkg/dpkg.cfg.d/slim").write_text("path-exclude /usr/share/doc/*\npath-include /usr/share/doc/*/copyright\n")
-        # ccache hashes the locale.
-        run(*self.buildah, "config", "--env=LANG=C.UTF-8", base)
-        run(*self.buildah, "commit", "--rm", base, "docker.io/library/debian:12-slim")
-        service, = (service for service in SERVICES.values() if "build" in service)
-        options = ["--isolation=chroot", "--pull-never", f"--tag={service['image']}", f"--file={service['build']['dockerfile']}"]
-        if cache := os.environ.get("CCACHE_DIR"):
-            options.append(f"--volume={cache}:/root/.cache/ccache")
-        subprocess.run([*self.buildah, "build", *options, "."], cwd=harness.SOURCE / service["build"]["context"], check=True)
+    def up(self):
+        self.compose("up", "-d")
+        self.ensemble.wait_for_all()
 
-    def spawn(self, *command):
-        process = subprocess.Popen(command, stdin=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.terminate)
-        return process
+    def edit(self, file, old, new):
+        text = (self.dir / file).read_text()
+        self.assertIn(old, text)
+        (self.dir / file).write_text(text.replace(old, new))
 
-    def connect(self, name):
-        namespace = self.dir / f"{name}.net"
-        namespace.touch()
-        run("unshare", f"--net={namespace}", "true")
-        run("ip", "link", "add", name, "master", "services", "up", "type", "veth", "peer", "name", "eth0", "netns", namespace)
-        run("nsenter", f"--net={namespace}", "ip", "-batch", "-",
-            input=f"address add {ADDRESSES[name]}/24 dev eth0\nlink set eth0 up\nlink set lo up\n")
-        for mapping in SERVICES[name]["ports"]:
-            host, published, port = mapping.split(":")
-            self.assertEqual(host, "127.0.0.1")
-            self.spawn("socat", f"-lf{self.dir}/socat.log", f"TCP-LISTEN:{published},bind={host},fork", f"TCP:{ADDRESSES[name]}:{port}")
+    def cli(self, command, service="zoo1"):
+        return self.inside(service, "troupe", "cli", command)
 
-    def start(self, name):
-        service = SERVICES[name]
-        hosts = [f"--add-host={host}:{address}" for host, address in ADDRESSES.items()]
-        container = run(*self.buildah, "from", "--pull-never", *hosts, service["image"]).strip()
-        volume, path = service["volumes"][0].split(":")
-        if not (self.dir / volume).exists():
-            run("cp", "--archive", run(*self.buildah, "mount", container).strip() + path, self.dir / volume)
-        # buildah would choose at random between our volume and an anonymous one.
-        run(*self.buildah, "config", f"--volume={path}-", container)
-        self.inside[name] = ["nsenter", f"--net={self.dir}/{name}.net", *self.buildah, "run", "--isolation=chroot",
-                             *(f"--env={variable}={value}" for variable, value in service["environment"].items()),
-                             f"--cap-drop={','.join(service['cap_drop'])}", f"--volume={self.dir / volume}:{path}", container, "--"]
-        return self.spawn(*self.inside[name], *service["entrypoint"], *service["command"])
+    def follow(self, section, ours=()):
+        """The section's first block, with the prefix that the manual gives for containers. Nobody is there to answer the question."""
+        prefix = runbook.Runbook("disaster.md", "In containers", None, {}).quoted("docker compose exec")
+        script = runbook.Runbook("disaster.md", section, None, {"sudo": prefix, **dict(ours)}).block("sh")
+        return self.shell(re.sub(r"(?m)( (restore|recover) .*)$", r"\1 --yes", script))
 
-    def test_three_nodes_serve_clients_and_the_console_and_keep_their_data(self):
-        ensemble = harness.External("127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183")
-        for command in "create /a kept; get /a", "get /a":
-            containers = [self.start(name) for name in SERVICES]
-            ensemble.wait_for_all()
-            self.assertIn("kept", run(*self.inside["zoo1"], "troupe", "cli", command))
-            self.assertIn("zoo3", run(*self.inside["zoo1"], "troupe", "status"))
-            run(*self.inside["zoo1"], "troupe", "why")
-            run(*self.inside["zoo1"], *SERVICES["zoo1"]["healthcheck"]["test"][1:])
-            run(*self.inside["zoo1"], "ls", "/usr/share/doc/troupe/console-licenses.txt")
-            for node in ensemble.nodes:
-                console = f"http://localhost:{3680 + node}"
-                self.assertIn("console.js", fetch(console))
-                status = json.loads(fetch(console + "/status"))
-                self.assertEqual((status["node"], len(status["nodes"])), (node, 3))
-            for container in containers:
-                container.terminate()
-                container.wait()
-            harness.wait_until(lambda: subprocess.call(["pgrep", "--exact", "troupe"], stdout=subprocess.DEVNULL) == 1, "the nodes have exited")
+    def remedy(self, service, finding):
+        def find():
+            report = json.loads(attempt("exec", self.container(service), "troupe", "status", "--json")[1])
+            return next((one["remedies"][0]["command"] for one in report["findings"] if one["id"] == finding), None)
+        return harness.wait_until(find, f"{service} reports {finding}")
+
+    def latest_start(self):
+        return max(engine.inspect(self.container(service))["State"]["StartedAt"] for service in SERVICES)
+
+    def test_three_nodes_serve_clients_actors_and_the_console_and_keep_their_data(self):
+        self.up()
+        self.assertIn("/greeting is hello", run(os.environ["CLIENT_ACTOR"]))
+        self.assertIn("zoo3", self.inside("zoo1", "troupe", "status"))
+        self.inside("zoo1", "troupe", "why")
+        self.inside("zoo1", "ls", "/usr/share/doc/troupe/console-licenses.txt")
+        self.wait_until_healthy(*SERVICES)
+        for node in self.ensemble.nodes:
+            console = f"http://localhost:{3680 + node}"
+            self.assertIn("console.js", fetch(console))
+            status = json.loads(fetch(console + "/status"))
+            self.assertEqual((status["node"], len(status["nodes"])), (node, 3))
+        self.compose("down")
+        self.up()
+        self.assertEqual(self.cli("get /greeting"), "hello")
+
+    def assert_restores_all_nodes(self):
+        harness.wait_until(lambda: "restore test passed" in attempt("exec", self.container("zoo1"), "troupe", "status")[1], "a backup exists")
+        self.cli("create /a good")
+        moment = run("date", "--utc", "+%FT%T.%3NZ").strip()
+        self.cli("set /a bad")
+        self.follow("Restore the ensemble", {"10 minutes ago": moment})
+        self.ensemble.wait_for_all()
+        self.assertEqual([self.cli("get /a", service) for service in SERVICES], ["good"] * 3)
+
+    def test_the_restore_runbook_restores_all_nodes_from_a_named_volume(self):
+        self.edit(NODE_CONF, "; backup", "backup")
+        self.up()
+        self.assert_restores_all_nodes()
+
+    def test_so_it_does_if_the_members_are_flags_as_in_the_file_of_0_7(self):
+        members = ", ".join(f'{{id = {n}, address = "zoo{n}:2681"}}' for n in (1, 2, 3))
+        self.write_services({f"zoo{n}": {
+            "image": "localhost/troupe:source",
+            "entrypoint": ["/usr/share/troupe/container/entrypoint", f"--set=members=[{members}]", '--set=peer-address="0.0.0.0:2681"',
+                           '--set=backup={to = "/backups"}', "--set=http-port=8080"],
+            "command": [f"--set=id={n}"], "environment": {"TROUPE_OPTIONS": "--config-file=/etc/troupe/node.conf --set=http-port=8080"},
+            "read_only": True, "ports": [f"127.0.0.1:218{n}:2181"], "volumes": [f"zoo{n}:/var/lib/troupe", "backups:/backups"]} for n in (1, 2, 3)})
+        self.up()
+        self.assert_restores_all_nodes()
+        # Another container on the same volumes cannot see the flags.
+        code, output = attempt("run", "--rm", "--volumes-from", self.container("zoo1"), "localhost/troupe:source", "troupe", "restore",
+                               "--config-file=/etc/troupe/node.conf", "--repository=/backups", "--replace", "--yes")
+        self.assertEqual(code, 2, output)
+        self.assertIn("has no `members`", output)
+
+    def test_the_runbooks_for_recover_and_resync_and_the_remedies_work(self):
+        self.up()
+        self.cli("create /a kept")
+        started = self.latest_start()
+        self.shell(self.remedy("zoo1", "backup-not-configured"))
+        self.assertGreater(self.latest_start(), started)
+        self.ensemble.wait_for_all()
+
+        self.shell(runbook.Runbook("disaster.md", "In containers", None, {}).block("sh"))
+        harness.wait_until((self.volume_path("zoo1") / "damaged").exists, "the node has set its data aside")
+        self.ensemble.wait_for_all()
+        self.assertEqual(self.cli("get /a"), "kept")
+
+        self.compose("kill", "zoo2", "zoo3")
+        harness.wait_until(lambda: not self.ensemble.mode(1), "the quorum is lost")
+        self.assertRegex(self.remedy("zoo1", "no-quorum"), "^docker start [0-9a-f]{12}$")
+        self.assertIn("Recovered", self.follow("No quorum"))
+        # One node returns without data, and one with its old data.
+        self.compose("rm", "--force", "zoo3")
+        docker("volume", "rm", "project_zoo3")
+        self.compose("up", "-d")
+        self.shell(self.remedy("zoo2", "node-fenced"))
+        self.ensemble.wait_for_all()
+        self.assertEqual([self.cli("get /a", service) for service in SERVICES], ["kept"] * 3)
 
 
 if __name__ == "__main__":
-    artifacts.main(own_network=False)
+    artifacts.main()

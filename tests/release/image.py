@@ -1,113 +1,66 @@
-"""The image under buildah. Its containers share the test's network, so each node has ports of its own."""
+"""The packed image on a Docker daemon."""
 
 import json
 import os
-import pathlib
-import re
-import shutil
 import signal
 import subprocess
-import unittest
 
 import artifacts
+import engine
 import harness
-import runbook
-import zoo_servers
-from artifacts import MACHINE, VERSION, run
-from kept_locks import kept_locks
+import public_services
+from artifacts import run
+from engine import attempt, docker
 
-SUPERUSER_FLAG = "-Dzookeeper.DigestAuthenticationProvider.superDigest=" + zoo_servers.SUPER_DIGEST
-
-
-class LoadedImage:
-    def __init__(self, *source):
-        """`source`: the arguments of `buildah pull`, for another image than the packed one."""
-        storage = artifacts.scratch()
-        self.buildah = ["buildah", f"--root={storage}/root", f"--runroot={storage}/run", "--storage-driver=vfs"]
-        source = source or ["docker-archive:" + str(artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar"))]
-        self.id = run(*self.buildah, "pull", "--quiet", *source).strip()
-        self.config = json.loads(run(*self.buildah, "inspect", "--type=image", self.id))["Docker"]["config"]
-        self.files = pathlib.Path(run(*self.buildah, "mount", self.create()).strip())
-
-    def create(self):
-        return run(*self.buildah, "from", "--pull-never", self.id).strip()
+CAREFUL = {"read_only": True, "cap_drop": ["ALL"], "security_opt": ["no-new-privileges"]}
+SERVER_LINES = " ".join(f"server.{n}=zoo{n}:2888:3888;2181" for n in (1, 2, 3))
 
 
-class FormerImage(zoo_servers.ZooKeeper):
-    """Stands for an image of ZooKeeper: the servers run as its user, on the directories that Troupe's containers mount.
-
-    It is an ensemble, because a standalone ZooKeeper 3.8.0 never answers a client that connects while it starts."""
-
-    def __init__(self, uid, log_folder):
-        super().__init__()
-        self.uid = uid
-        for node in self.nodes:
-            self.path(node, log_folder).mkdir(exist_ok=True)
-            with open(self.path(node, "zoo.cfg"), "a") as file:
-                print(f"dataLogDir={self.path(node, log_folder)}", file=file)
-        run("chown", "-R", f"{uid}:{uid}", self.directory)
-
-    def command(self, zoo_cfg):
-        return ["setpriv", f"--reuid={self.uid}", f"--regid={self.uid}", "--clear-groups", *super().command(zoo_cfg)]
+def setUpModule():
+    engine.start_daemon()
+    engine.load_packed_image()
 
 
-class Image(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.image = LoadedImage()
+class Image(engine.DockerTest):
+    def start(self, *names, **services):
+        self.write_services({name: {"image": "troupe", **service} for name, service in services.items()})
+        self.compose("up", "-d", *names)
 
-    def new_volume(self, path):
-        """As an engine makes it: a copy of the image's directory, or else empty and root's."""
-        data = artifacts.scratch()
-        directory = self.image.files / path.lstrip("/")
-        if directory.exists():
-            run("cp", "--archive", f"{directory}/.", data)
-        return data
-
-    def start(self, volume, *options, data=None, arguments=(), **variables):
-        """Returns the beginning of a command in the same container."""
-        data = data or self.new_volume(volume)
-        container = self.image.create()
-        if volume in self.image.config["Volumes"]:
-            # buildah would choose at random between our volume and an anonymous one.
-            run(*self.image.buildah, "config", f"--volume={volume}-", container)
-        inside = [*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:{volume}", *options,
-                  *(f"--env={name}={value}" for name, value in variables.items()), container, "--"]
-        self.container = subprocess.Popen([*inside, *self.image.config["Entrypoint"], *arguments], stdin=subprocess.DEVNULL)
-        self.addCleanup(self.container.wait)
-        self.addCleanup(self.container.terminate)
-        harness.wait_until(lambda: any("identity" in files for _, _, files in os.walk(data)), "the node has its data in the volume")
-        return inside
+    def test_without_variables_it_is_one_unprivileged_node_that_stops_by_itself(self):
+        self.start(zoo=CAREFUL)
+        self.wait_until_healthy("zoo")
+        self.assertEqual(self.inside("zoo", "sh", "-c", "id -u; echo ruok | nc -w 30 127.0.0.1 2181").split(), ["10001", "imok"])
+        self.compose("stop")
+        self.assertEqual(engine.inspect(self.container("zoo"))["State"]["ExitCode"], 0)
 
     def test_the_next_container_has_the_data_of_a_new_volume(self):
-        for volume, user, port, variables in (("/bitnami", "1001:0", 2181, {"ALLOW_ANONYMOUS_LOGIN": "yes"}),
-                                              ("/var/lib/zookeeper/data", "10001:10001", 2131, {"ZOOKEEPER_CLIENT_PORT": 2131})):
-            data = self.new_volume(volume)
+        for volume, user, variables in (("/bitnami", "1001", {"ALLOW_ANONYMOUS_LOGIN": "yes"}),
+                                        ("/var/lib/zookeeper/data", "10001", {"ZOOKEEPER_CLIENT_PORT": 2181})):
             for command in "create /a kept; get /a", "get /a":
-                inside = self.start(volume, f"--user={user}", data=data, **variables)
-                harness.wait_until(lambda: harness.mode_of(("127.0.0.1", port)), "the node serves")
-                self.assertIn("Mode:", run(*inside, *self.image.config["Healthcheck"]["Test"][1:]))
-                self.assertIn("kept", run(*inside, "troupe", "cli", "-server", f"127.0.0.1:{port}", command))
-                self.container.terminate()
-                self.container.wait()
-                harness.wait_until(lambda: not harness.mode_of(("127.0.0.1", port)), "the node has stopped")
+                self.start(zoo={"user": user, "environment": variables, "volumes": [f"data{user}:{volume}", f"backups{user}:/backups"]})
+                self.wait_until_healthy("zoo")
+                self.assertIn("kept", self.inside("zoo", "troupe", "cli", command))
+                self.inside("zoo", "touch", "/backups/writable")
+                self.compose("down")
 
     def test_it_does_not_start_empty_beside_data_in_any_volume(self):
-        data = artifacts.scratch()
-        (data / "data/version-2").mkdir(parents=True)
-        done = subprocess.run([*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:/srv/old zoo:ro", self.image.create(),
-                               "--", *self.image.config["Entrypoint"], "--print-config"], capture_output=True, text=True)
-        self.assertIn("/srv/old zoo/data has data of ZooKeeper", done.stderr)
+        (self.dir / "data/version-2").mkdir(parents=True)
+        output = attempt("run", "--rm", f"--volume={self.dir}:/srv/old zoo:ro", "troupe", "--print-config")[1]
+        self.assertIn("/srv/old zoo/data has data of ZooKeeper", output)
+
+    def test_the_error_for_a_volume_of_another_user_names_its_owner(self):
+        os.chown(self.dir, 1001, 1001)
+        self.assertIn('user: "1001"', attempt("run", "--rm", f"--volume={self.dir}:/data", "troupe")[1])
 
     def test_tls_follows_a_mounted_openssl_cnf(self):
         files = artifacts.scratch()
         run(harness.EXECUTABLE, "certs", f"--dir={files}", "127.0.0.1")
         (files / "127.0.0.1.pem").chmod(0o644)
         (files / "openssl.cnf").write_text(artifacts.OPENSSL_CNF)
-        self.start("/var/lib/troupe", f"--volume={files}:/tls:ro", f"--volume={files}/openssl.cnf:/etc/ssl/openssl.cnf:ro",
-                   arguments=["--set=client-port=2141", "--set=client-port-tls=true", "--set=tls-certificate=/tls/127.0.0.1.pem"])
-        harness.wait_until(lambda: harness.mode_of(("127.0.0.1", 2141)), "the node serves")
-        self.assertEqual(artifacts.negotiated(2141), artifacts.OPENSSL_CNF_RESULT)
+        self.start(zoo={"volumes": [f"{files}:/tls:ro", f"{files}/openssl.cnf:/etc/ssl/openssl.cnf:ro"], "ports": ["127.0.0.1:2181:2181"],
+                        "command": ["--set=client-port-tls=true", "--set=tls-certificate=/tls/127.0.0.1.pem"]})
+        self.wait_until_healthy("zoo")
+        self.assertEqual(artifacts.negotiated(2181), artifacts.OPENSSL_CNF_RESULT)
 
     def test_a_command_that_waits_as_process_1_stops_at_sigterm(self):
         config = artifacts.scratch() / "node.conf"
@@ -118,83 +71,50 @@ class Image(unittest.TestCase):
             os.killpg(waiting.pid, signal.SIGTERM)  # unshare ignores the signal
             self.assertEqual(waiting.wait(), 128 + signal.SIGTERM)
 
-    def test_the_error_for_a_volume_of_another_user_names_its_owner(self):
-        data = artifacts.scratch()
-        os.chown(data, 1001, 1001)
-        done = subprocess.run([*self.image.buildah, "run", "--isolation=chroot", f"--volume={data}:/data", self.image.create(), "--",
-                               *self.image.config["Entrypoint"]], stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        self.assertIn('user: "1001"', done.stderr)
+    def test_a_node_without_a_quorum_is_healthy_only_while_it_lacks_a_name_and_has_not_served(self):
+        services = {f"zoo{n}": {"environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": SERVER_LINES}, **CAREFUL} for n in (1, 2, 3)}
+        self.start("zoo1", **services)
+        self.wait_until_healthy("zoo1")
+        self.assertNotEqual(attempt("exec", self.container("zoo1"), "zkServer.sh", "status")[0], 0)
+        asleep = {name: {**service, "entrypoint": ["sleep", "600"], "init": True} for name, service in services.items()}
+        self.start(**{**asleep, "zoo1": services["zoo1"]})
+        self.assertFalse(self.passes_health_check("zoo1"))
+        self.start(**services)
+        self.wait_until_healthy("zoo1")
+        self.compose("kill", "zoo2", "zoo3")
+        harness.wait_until(lambda: not self.passes_health_check("zoo1"), "the node without a quorum is unhealthy")
 
-    def check(self, containers, ports):
-        nodes = harness.External(",".join(f"127.0.0.1:{port}" for port in ports))
-        harness.wait_until(lambda: all(map(nodes.mode, nodes.nodes)), "all nodes serve")
-        self.assertIn("Mode:", run(*containers[0], *self.image.config["Healthcheck"]["Test"][1:]))
-        run(*containers[0], "zkCli.sh", "-server", nodes.host(1), "create", "/a", "shared")
-        self.assertIn("shared", run(*containers[-1], "troupe", "cli", "-server", nodes.host(len(ports)), "sync /; get /a"))
+    def test_commands_and_remedies_find_the_node_below_an_init_and_with_another_user(self):
+        self.start(zoo={"init": True, "user": "1001", "hostname": "other", "environment": {"ZOO_PORT_NUMBER": 2199, "ZOO_4LW_COMMANDS_WHITELIST": "*"},
+                        "volumes": ["data:/bitnami/zookeeper"]})
+        self.wait_until_healthy("zoo")
+        before = engine.inspect(self.container("zoo"))
+        findings = json.loads(self.inside("zoo", "troupe", "status", "--json"))["findings"]
+        remedy, = next(one["remedies"] for one in findings if one["id"] == "backup-not-configured")
+        self.assertEqual(remedy["command"], "docker restart " + before["Id"][:12])
+        code, output = attempt("exec", self.container("zoo"), "troupe", "recover", "--config-file=/etc/troupe/node.conf", "--yes")
+        self.assertEqual(code, 2, output)
+        self.assertIn("give --zoo-cfg=/bitnami/zookeeper/data/troupe-zoo.cfg", output)
 
-    def test_without_variables_it_is_one_unprivileged_node(self):
-        inside = self.start("/var/lib/troupe")
-        self.check([inside], [2181])
-        self.assertEqual(run(*inside, "sh", "-c", "id -u; echo ruok | nc -w 30 127.0.0.1 2181").split(), ["10001", "imok"])
+    def test_a_node_with_only_a_tls_port_is_healthy(self):
+        public_services.write_certs(self.dir / "certs")
+        self.start(zoo1={"hostname": "zoo1", "volumes": ["./certs:/certs:ro"], "environment": {
+            "ZOOKEEPER_SECURE_CLIENT_PORT": 2182, "ZOOKEEPER_SSL_KEYSTORE_LOCATION": "/certs/zoo1.p12",
+            "ZOOKEEPER_SSL_KEYSTORE_PASSWORD": public_services.PASSWORD, "ZOOKEEPER_SSL_TRUSTSTORE_LOCATION": "/certs/ca.pem"}})
+        self.wait_until_healthy("zoo1")
 
-    def test_the_variables_of_the_official_image_make_an_ensemble(self):
-        servers = " ".join(f"server.{n}=127.0.0.1:{2810 + n}:{3810 + n};{2110 + n}" for n in (1, 2, 3))
-        self.check([self.start("/data", ZOO_MY_ID=n, ZOO_SERVERS=servers, ZOO_ADMINSERVER_ENABLED="false") for n in (1, 2, 3)],
-                   [2111, 2112, 2113])
-
-    def test_the_variables_of_bitnami_make_an_ensemble(self):
-        servers = ",".join(f"127.0.0.1:{2820 + n}:{3820 + n}" for n in (1, 2, 3))
-        self.check([self.start("/bitnami/zookeeper", ZOO_SERVER_ID=n, ZOO_SERVERS=servers, ZOO_PORT_NUMBER=2120 + n,
-                               ALLOW_ANONYMOUS_LOGIN="yes", ZOO_ADMINSERVER_ENABLED="false")
-                    for n in (1, 2, 3)], [2121, 2122, 2123])
-
-    def stopped_zookeeper(self, uid, log_folder):
-        zookeeper = FormerImage(uid, log_folder)
-        self.addCleanup(zookeeper.close)
-        zookeeper.up()
-        run(harness.EXECUTABLE, "cli", "-server", zookeeper.host(1), "create /a old")
-        zookeeper.kill()
-        run("install", "-d", "-o", uid, zookeeper.data(1) / "troupe")
-        run(harness.EXECUTABLE, "import", f"--zookeeper={zookeeper.data(1)}", f"--zookeeper-log={zookeeper.path(1, log_folder)}",
-            f"--into={zookeeper.data(1)}/troupe")
-        return zookeeper
-
-    def go_in_and_back(self, zookeeper, data_dir, start):
-        """`start` starts the container that replaces one server."""
-        old_logs = set(pathlib.Path(zookeeper.directory).glob("*/*/version-2/log.*"))
-        containers = [(start(node), self.container) for node in zookeeper.nodes]
-        zookeeper.wait_for_all()
-        manual = runbook.Runbook("install.md", "Return to ZooKeeper's image", None, {"/data": data_dir, "super:PASSWORD": zoo_servers.SUPERUSER})
-        command = re.search("troupe migrate back [^|]*", manual.block("sh"))[0].split()
-        with kept_locks(self, zookeeper.connect):
-            run(*containers[-1][0], *command, "--dry-run")
-            for inside, _ in containers:
-                self.assertNotRegex(run(*inside, *command), "rsync|systemctl")
-            self.assertEqual({file.exists() for file in old_logs}, {False})
-            self.assertIn("Mode:", run(*inside, *self.image.config["Healthcheck"]["Test"][1:]))
-            for _, container in containers:
-                container.terminate()
-            harness.wait_until(lambda: not any(harness.four_letter_word(one, "srvr") for one in zookeeper.addresses), "the nodes have stopped")
-            zookeeper.up()
-        run(harness.EXECUTABLE, "cli", "-server", zookeeper.host(len(containers)), "create /b new")
-        zookeeper.kill()
-        again = subprocess.run([*inside, "timeout", "60", *self.image.config["Entrypoint"]], stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        self.assertIn("ZooKeeper has run since", again.stderr)
-
-    def test_clients_keep_their_locks_on_the_way_back_to_the_official_image(self):
-        zookeeper = self.stopped_zookeeper(1000, "datalog")
-        for folder in "data", "datalog":  # The third container has new volumes.
-            shutil.rmtree(zookeeper.path(3, folder, "version-2"))
-        self.go_in_and_back(zookeeper, "/data", lambda node: self.start(
-            "/data", "--user=1000", f"--volume={zookeeper.path(node, 'datalog')}:/datalog", data=zookeeper.data(node), ZOO_MY_ID=node,
-            ZOO_SERVERS=" ".join(map(zookeeper.server_line, zookeeper.nodes)), ZOO_ADMINSERVER_ENABLED="false", JVMFLAGS=SUPERUSER_FLAG))
-
-    def test_clients_keep_their_locks_on_the_way_back_to_bitnamis_image(self):
-        zookeeper = self.stopped_zookeeper(1001, "data")
-        servers = ",".join(re.search("=(.*);", zookeeper.server_line(node))[1] for node in zookeeper.nodes)
-        self.go_in_and_back(zookeeper, "/bitnami/zookeeper/data", lambda node: self.start(
-            "/bitnami/zookeeper", "--user=1001", data=zookeeper.path(node), ZOO_PORT_NUMBER=zookeeper.address(node)[1], ZOO_SERVER_ID=node,
-            ZOO_SERVERS=servers, ALLOW_ANONYMOUS_LOGIN="yes", ZOO_ADMINSERVER_ENABLED="false", JVMFLAGS=SUPERUSER_FLAG))
+    def test_services_of_public_compose_files_serve_and_pass_their_own_health_checks(self):
+        public_services.write_certs(self.dir / "certs")
+        for name, services, own in public_services.cases():
+            if "needs" in own:
+                continue
+            print(name, flush=True)
+            self.start(**{host: {**service, "volumes": [*service.get("volumes", ()), "./certs:/certs:ro"]} for host, service in services.items()})
+            for host in services:
+                harness.wait_until(lambda: attempt("exec", self.container(host), "zkServer.sh", "status")[0] == 0, f"{name} serves")
+                self.wait_until_healthy(host)
+                self.assertNotIn(public_services.PASSWORD, self.logs(host) + docker("top", self.container(host), "-ww", "-o", "pid,args"))
+            self.compose("down", "--volumes", "--timeout=0")
 
 
 if __name__ == "__main__":

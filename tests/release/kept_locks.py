@@ -16,11 +16,16 @@ SESSION_TIMEOUT_S = 40
 
 @contextlib.contextmanager
 def kept_locks(case, connect):
-    """The locks and all acknowledged writes survive the block. Prints the length of the kazoo client's last outage."""
+    """The locks and all acknowledged writes survive the block. Prints the length of each outage of the kazoo client."""
     holders = LockHolders(case, connect, SESSION_TIMEOUT_S)
     owners = holders.owners()
     changed = {}
-    holders.kazoo.add_listener(lambda state: changed.update({state: time.monotonic()}))
+
+    def note(state):
+        changed[state] = time.monotonic()
+        if state == "CONNECTED":
+            print(f"{changed[state] - changed['SUSPENDED']:.1f} s without a server", flush=True)
+    holders.kazoo.add_listener(note)
     yield
     case.assertEqual(holders.owners(), owners)
-    print(f"{changed['CONNECTED'] - changed['SUSPENDED']:.1f} s without a server", flush=True)
+    case.assertIn("SUSPENDED", changed, "no server was replaced")

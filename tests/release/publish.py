@@ -12,7 +12,7 @@ import yaml
 import artifacts
 import harness
 from artifacts import BUILD, MACHINE, VERSION, run
-from image import LoadedImage
+from loaded_image import LoadedImage
 
 HELM = BUILD / "helm/bin/helm"
 REGISTRY = BUILD / "registry/usr/bin/docker-registry"
@@ -88,13 +88,6 @@ class Publish(unittest.TestCase):
         image = LoadedImage(f"docker://{name}")
         packed = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar")
         self.assertEqual(f"{image.id}.json", json.loads(run("tar", "xOf", packed, "manifest.json"))[0]["Config"])
-        inside = [*image.buildah, "run", "--isolation=chroot", image.create(), "--"]
-        node = subprocess.Popen([*inside, *image.config["Entrypoint"]], stdin=subprocess.DEVNULL)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.terminate)
-        harness.wait_until(lambda: harness.mode_of(("127.0.0.1", 2181)), "the node serves")
-        self.assertIn("Mode:", run(*inside, *image.config["Healthcheck"]["Test"][1:]))
-        self.assertIn("world", run(*inside, "troupe", "cli", "create /hello world; get /hello"))
 
     def test_one_tag_has_each_architecture_of_this_version(self):
         self.start_registry(secure=False)

@@ -9,7 +9,7 @@ import unittest
 import artifacts
 import harness
 from artifacts import BUILD, MACHINE, VERSION, run
-from image import LoadedImage
+from loaded_image import LoadedImage
 
 PRODUCT = ["base", "schema", "cluster", "persistence", "actors", "tools", "include"]
 CONSOLE = {"libjs-chart.js", "libjs-codemirror", "node-diff"}
@@ -70,6 +70,22 @@ class Sbom(unittest.TestCase):
         report = scan(f"file:{beside}", "--select-catalogers=+sbom-cataloger")
         self.assert_complete(report, bundle, PROGRAMS)
         self.assertIn(f"glibc (= {debian_packages(report)['glibc']['version']})", field("Built-Using", PROGRAMS)["busybox-static"])
+
+    def test_trivy_finds_the_source_package_by_which_it_looks_up_advisories(self):
+        image = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar")
+        beside = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.cdx.json")
+        # Without a scanner for vulnerabilities, Trivy needs no database. In the image it may read the SBOM or status.d.
+        for command, *target in ("image", f"--input={image}"), ("sbom", beside):
+            report = json.loads(run(BUILD / "trivy/bin/trivy", command, "--scanners=license", "--format=cyclonedx", "--offline-scan",
+                                    "--skip-version-check", "--disable-telemetry", f"--cache-dir={artifacts.scratch()}", *target))
+            found = {}
+            for package in report["components"]:
+                if package.get("purl", "").startswith("pkg:deb/") and "arch=source" not in package["purl"]:
+                    facts = {one["name"].removeprefix("aquasecurity:trivy:Src"): one["value"] for one in package["properties"]}
+                    version = "-".join(facts[part] for part in ("Version", "Release") if part in facts)
+                    found[package["name"]] = f"{facts['Name']} {facts['Epoch'] + ':' if 'Epoch' in facts else ''}{version}"
+            self.assertLessEqual({"libssl3", "libc6", "zlib1g"}, {name.removesuffix("t64") for name in found})
+            self.assertEqual(found, field("source:Package} ${source:Version", found))
 
     def test_a_scan_of_the_archive_has_every_library(self):
         archive = artifacts.artifact(f"troupe-{VERSION}-linux-{MACHINE}.tar.gz")

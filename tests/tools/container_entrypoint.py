@@ -8,12 +8,15 @@ import shutil
 import struct
 import subprocess
 
+from kazoo.exceptions import NoAuthError
+
 import harness
+import public_services
 import zookeeper_files
 from zookeeper_node import ZooCfgTest
 
-SCRIPT = (harness.SOURCE / "packaging/container/entrypoint").read_text()
-IMAGE_PATH = re.compile(r"(?<![\w/*}])/((var/lib|etc/troupe|opt/bitnami|bitnami|data|datalog|conf|proc)\b|dev/\*)")
+SCRIPTS = harness.SOURCE / "packaging/container"
+IMAGE_PATH = re.compile(r"(?<![\w/*}])/((var/lib|etc/troupe|opt/bitnami|bitnami|data|datalog|conf|proc|dev/shm)\b|dev/\*)")
 OWN, BITNAMI, CONFLUENT = "var/lib/troupe", "bitnami/zookeeper/data", "var/lib/zookeeper/data"
 
 
@@ -21,10 +24,12 @@ class EntryPoint(ZooCfgTest):
     def setUp(self):
         super().setUp()
         self.dir = self.dir.resolve()
-        for directory in "proc/self", "etc/troupe", "conf":
+        for directory in "proc/self", "etc/troupe", "conf", "dev/shm":
             (self.dir / directory).mkdir(parents=True)
         self.write(f'[troupe]\ndata-dir = "{self.dir / OWN}"\n', "etc/troupe/node.conf")
-        self.entrypoint = self.write(IMAGE_PATH.sub(rf"{self.dir}/\1", SCRIPT), "entrypoint")
+        for file in SCRIPTS / "entrypoint", SCRIPTS / "variables.tsv", *SCRIPTS.glob("*.sh"):
+            self.write(IMAGE_PATH.sub(rf"{self.dir}/\1", file.read_text()), file.name)
+        self.entrypoint = self.dir / "entrypoint"
         self.entrypoint.chmod(0o755)
         (self.dir / "zkServer.sh").symlink_to(self.entrypoint)
         self.mount()
@@ -72,9 +77,67 @@ class EntryPoint(ZooCfgTest):
                      'max-request-size = "2MiB"', "snapshot-distance = 7", "enforce-quota = true", "http-port = 0"):
             self.assertIn(line, lines)
 
-    def test_a_protection_that_is_asked_for_in_bitnamis_way_stops_the_start(self):
-        self.assert_refused(self.dry_run(**self.variables(ZOO_ENABLE_AUTH="yes")), "ZOO_ENABLE_AUTH=yes")
+    def test_the_manual_lists_the_variables_of_the_table(self):
+        listed = subprocess.check_output([self.entrypoint, "--variables"], env=self.environment(), text=True)
+        self.assertTrue(listed in (harness.SOURCE / "docs/install.md").read_text(), "docs/install.md lacks this table:\n" + listed)
+
+    def test_services_of_public_compose_files_need_only_another_image_name(self):
+        public_services.write_certs(self.dir / "certs")
+        for name, services, own in public_services.cases(self.dir / "certs"):
+            with self.subTest(name):
+                self.mount(*(volume.split(":/")[1] for volume in services["zoo1"].get("volumes", ())))
+                code, out, err = self.dry_run(**services["zoo1"]["environment"])
+                self.assertNotIn(public_services.PASSWORD, err)
+                if "needs" in own:
+                    self.assert_refused((code, out, err), own["needs"])
+                    continue
+                self.assertEqual(code, 0, err)
+                for line in own["config"]:
+                    self.assertIn(line.replace('"/data', f'"{self.dir}/data'), out.splitlines())
+
+    def test_bitnamis_variables_become_the_configuration_also_from_files(self):
+        lines = self.printed(self.variables(
+            ZOO_MAX_CNXNS="70", ZOO_CFG_snapCount="9", ZOO_RECONFIG_ENABLED="Yes", ZOO_LOG_LEVEL="WARN", ZOO_CFG_audit_enable="true",
+            ZOO_MAX_SESSION_TIMEOUT_FILE=str(self.write("\ufeff50000\r\n", "timeout")), ZOO_ENABLE_PROMETHEUS_METRICS="1"))
+        for line in ("max-connections = 70", "snapshot-distance = 9", "reconfig = true", 'log-level = "warn"', 'audit = "log"',
+                     "max-session-timeout = 50s", "metrics-port = 7000", "sync-timeout = 10s"):
+            self.assertIn(line, lines)
+
+    def test_a_protection_that_the_node_would_run_without_stops_the_start(self):
+        logins = {"ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "ann,bob"}
+        for variables, text in (({**logins, "ZOO_SERVER_PASSWORDS": "hunter2"}, "has 2 users, but"),
+                                ({**logins, "ZOO_SERVER_PASSWORDS": "a,${hunter2}"}, "choose another password"),
+                                ({"ZOO_ENABLE_QUORUM_AUTH": "yes"}, "needs ZOO_QUORUM_SERVER_USERS"),
+                                ({"ZOO_TLS_CLIENT_ENABLE": "yes"}, "ssl.keyStore.location"),
+                                (self.variables(ZOO_ENABLE_AUTH='"yes"'), "neither yes nor no")):
+            result = self.dry_run(**variables)
+            self.assert_refused(result, text)
+            self.assertNotIn("hunter2", result[2])
         self.printed(self.variables(ZOO_ENABLE_AUTH="no"))
+        self.assertIn('enforce-auth-schemes = ["sasl"]', self.printed({**logins, "ZOO_SERVER_PASSWORDS": "a b", "ALLOW_ANONYMOUS_LOGIN": "no"}))
+        self.write(f"dataDir={self.dir / OWN}\nclientPort=2182\n", "conf/zoo.cfg")
+        self.assert_refused(self.dry_run(ZOO_ENABLE_AUTH="yes"), "ZOO_ENABLE_AUTH=yes is not read")
+
+    def test_bitnamis_logins_protect_the_peers_and_a_new_tree(self):
+        base = harness.free_ports(2)
+        password = 'hunter"2\\'
+        variables = [self.variables(
+            i, ZOO_SERVER_ID=str(i), ZOO_SERVERS=",".join(f"127.0.0.1:{base + 500 + j}:{base + 1000 + j}" for j in (0, 1)),
+            ZOO_PORT_NUMBER=str(base + i - 1), ZOO_CFG_clientPortAddress="127.0.0.1", ZOO_ENABLE_AUTH="yes", ZOO_SERVER_USERS="ann,bob",
+            ZOO_SERVER_PASSWORDS_FILE=str(self.write(f"{password},other\n", "passwords")), ZOO_CLIENT_USER="bob", ZOO_CLIENT_PASSWORD="other",
+            ZOO_ENABLE_QUORUM_AUTH="yes", ZOO_QUORUM_SERVER_USERS="peer", ZOO_QUORUM_SERVER_PASSWORDS="hunter3") for i in (1, 2)]
+        self.assertIn('peer-secret-section = "QuorumServer"', self.printed(variables[0]))
+        nodes = [self.launch([self.entrypoint], one) for one in variables]
+        harness.wait_until(lambda: subprocess.run([self.dir / "zkServer.sh", "status"], env=variables[0], capture_output=True).returncode == 0,
+                           "the first server is healthy")
+        self.assertRaises(NoAuthError, self.client(base).create, "/anonymous")
+        self.client(base, sasl_options={"mechanism": "DIGEST-MD5", "username": "ann", "password": password}).create("/a")
+        (self.dir / "zkCli.sh").symlink_to(self.entrypoint)
+        (self.dir / "zkCli").symlink_to(harness.EXECUTABLE)
+        subprocess.run([self.dir / "zkCli.sh", "-server", f"127.0.0.1:{base}", "ls", "/"], check=True, capture_output=True,
+                       env={**variables[0], "PATH": f"{self.dir}:{variables[0]['PATH']}"})
+        for node in nodes:
+            self.assertNotIn("hunter", node.log.read_text() + pathlib.Path(f"/proc/{node.pid}/cmdline").read_text())
 
     def test_removing_the_last_variable_does_not_leave_the_data_behind(self):
         self.assertEqual(self.data_dir(), (OWN, ""))
@@ -223,9 +286,9 @@ class EntryPoint(ZooCfgTest):
             self.assert_refused(self.dry_run(ZOO_SERVERS=servers), "ZOO_SERVERS has")
 
     def test_no_variable_is_ignored_silently(self):
-        refused = "ZOO_SERVERS_FILE", "ZOO_ENABLE_AUTH_FILE", "ZOOKEEPER_SERVER_2", "ZOOKEEPER_SSL_QUORUM", "ZOO_CFG_sslQuorum"
+        refused = "ZOO_SERVERS_FILE", "ZOO_ENABLE_AUTH_FILE", "ZOOKEEPER_SERVER_2", "ZOOKEEPER_SSL_QUORUM"
         reported = ("ZOO_SERVER_PASSWORDS", "ZOO_TLS_CLIENT_AUTH", "ZK_SERVERS", "ZOOKEEPER_AUTH_PROVIDER_1", "ALLOW_ANONYMOUS_LOGIN",
-                    "ZOO_SNAPCOUNT", "KAFKA_JMX_PORT")
+                    "ZOO_HEAP_SIZE", "KAFKA_JMX_PORT")
         for more in {}, {"JVMFLAGS": "-Xmx1g"}:
             for name in refused + reported:
                 code, _, err = self.dry_run(**{name: "hunter2"}, **more)

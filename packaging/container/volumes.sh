@@ -1,0 +1,119 @@
+# shellcheck shell=bash
+# Finds the volume for the data, and reports mounts that the node would not use.
+# shellcheck disable=SC2034,SC2154  # The entry point sources this file, and its parts share their variables.
+
+# Sets mounts to all mount points, and volumes to those that are directories on a writable disk.
+read_mounts() {
+  local point options rest
+  mounts=() volumes=()
+  while read -r _ _ _ _ point options rest; do
+    printf -v point %b "${point//\\/\\0}" # The kernel writes a blank as \040.
+    case $point in
+      / | /proc | /proc/* | /sys | /sys/* | /dev | /dev/*) continue ;;
+    esac
+    mounts+=("$point")
+    [[ ! -d $point || $options != rw* || $rest = *"- tmpfs "* ]] || volumes+=("$point")
+  done < /proc/self/mountinfo
+}
+
+is_within() {
+  [[ $1/ = "$2"/* ]]
+}
+
+is_mounted() {
+  local point
+  for point in "${mounts[@]}"; do
+    ! is_within "$1" "$point" || return 0
+  done
+  return 1
+}
+
+has_mounted_node_conf() {
+  local point
+  for point in "${mounts[@]}"; do
+    [[ $point != /etc/troupe && $point != /etc/troupe/node.conf ]] || return 0
+  done
+  return 1
+}
+
+# Prints the dataDir to use: one with a node's data, or else one with ZooKeeper's, or else a mounted one.
+print_data_dir() {
+  local mark dir
+  for mark in troupe/identity version-2; do
+    for dir in "${usual_dirs[@]}"; do
+      [ ! -e "$dir/$mark" ] || { echo "$dir" && return; }
+    done
+    # A node that has run from node.conf must not be replaced by an import of older data.
+    [ ! -e "$own_volume/identity" ] || { echo "$own_volume" && return; }
+  done
+  for dir in "${usual_dirs[@]}"; do
+    ! is_mounted "$dir" || break
+  done
+  echo "$dir"
+}
+
+# Prints a file or folder for each set of data of Troupe or ZooKeeper. The mount that holds the directory $1 is not searched.
+list_mounted_data() {
+  local dir point
+  for dir in "${usual_dirs[@]}"; do
+    ls -d "$dir"/{troupe/identity,identity,version-2} 2> /dev/null || true
+  done
+  for point in "${mounts[@]}"; do
+    if [ -d "$point" ] && ! is_within "$1" "$point"; then
+      find "$point" -xdev -maxdepth 4 \( -type d -name version-2 -o -type f -name identity \
+        \( -path '*/troupe/identity' -o -path "$point/identity" -o -path "$point/data/identity" \) \) 2> /dev/null || true
+    fi
+  done
+}
+
+# The node must not serve an empty tree beside mounted data. $1 is its data directory, and $2 is "named" if the user has chosen it.
+refuse_empty_tree_beside_data() {
+  [[ ! -e $1/identity && ${TROUPE_IGNORE_MOUNTED_DATA:-} != true ]] || return 0
+  local found shared=
+  # Several nodes may share a volume, each with a directory that the user names.
+  [ "$2" != named ] || shared=$1
+  found=$(list_mounted_data "$shared")
+  found=${found%%$'\n'*}
+  local problem="the node would start without data in $1, but ${found%/*}"
+  local override="To start without that data, unmount it or set TROUPE_IGNORE_MOUNTED_DATA=true"
+  case $found in
+    */identity) fail "$problem has the data of an earlier start: restore the earlier variables and mounts, or move the data. $override" ;;
+    */version-2) fail "$problem has data of ZooKeeper: set ZOO_DATA_DIR and ZOO_DATA_LOG_DIR to its dataDir and dataLogDir, or run 'troupe import'. $override" ;;
+  esac
+}
+
+# Whether the mount $1 is, or holds, the dataDir of another image.
+is_for_zookeeper() {
+  local dir
+  for dir in "${usual_dirs[@]}"; do
+    [ "$dir" = "$own_volume" ] || ! is_within "$dir" "$1" || return 0
+  done
+  return 1
+}
+
+# $1 is the node's data directory, and $2 all text that may name other directories which the node uses.
+report_unused_volumes() {
+  local point
+  is_mounted "$1" || warn "$1 is not on a volume, so the data is lost when the container is removed: keep the data on a volume"
+  # The image's own volume may be anonymous, and then does not outlast `docker compose down`.
+  is_within "$1" "$own_volume" || return 0
+  for point in "${volumes[@]}"; do
+    if is_within "$point" "$own_volume" || is_within "$1" "$point" || [[ $2 = *"\"$point"[/\"]* || $point = /tmp || $point = /backups ]]; then
+      continue
+    fi
+    if is_for_zookeeper "$point" || [ -z "$(find "$point" -mindepth 1 -maxdepth 1 ! -name lost+found 2> /dev/null | head -n 1)" ]; then
+      warn "the volume at $point is not used: the data is in $1. If that volume is for the data, stop the container, copy all of $own_volume into the volume, and mount it at $own_volume"
+    fi
+  done
+}
+
+# $1 is the file that configures the node.
+report_unused_configuration() {
+  local point file
+  for point in "${mounts[@]}"; do
+    for file in "$point" "$point"/{zoo.cfg,zookeeper.properties}; do
+      [[ -f $file && ! $file -ef $1 && ($file = */zoo.cfg || $file = */zookeeper.properties) ]] || continue
+      warn "$file is ignored: the node is configured by $1. To use the file, mount it at $conf_dir/zoo.cfg"
+    done
+  done
+}

@@ -1,0 +1,93 @@
+"""Three containers of ZooKeeper become Troupe and go back by the steps of docs/install.md, while clients keep their locks."""
+
+import re
+import socket
+
+import artifacts
+import engine
+import harness
+import runbook
+import zoo_servers
+from artifacts import BUILD, run
+from engine import attempt, docker
+from kept_locks import kept_locks
+
+NODES = 1, 2, 3
+CONNECT = "zoo1:2181,zoo2:2181,zoo3:2181"
+NETWORK = {"default": {"ipam": {"config": [{"subnet": "10.78.0.0/24"}]}}}
+SERVER_LINES = " ".join(f"server.{n}=zoo{n}:2888:3888;2181" for n in NODES)
+FLAGS = "-Dzookeeper.DigestAuthenticationProvider.superDigest=" + zoo_servers.SUPER_DIGEST
+
+
+def setUpModule():
+    engine.start_daemon()
+    # Curator adopts the servers' names from /zookeeper/config, so the clients must resolve them as a container would.
+    hosts = artifacts.scratch() / "hosts"
+    hosts.write_text(f"127.0.0.1 localhost {socket.gethostname()}\n" + "".join(f"10.78.0.1{n} zoo{n}\n" for n in NODES))
+    run("mount", "--bind", hosts, "/etc/hosts")
+    engine.load_packed_image()
+    docker("import", BUILD / "docker/zookeeper.tar", "zookeeper-root")
+    context = harness.SOURCE / "tests/release/zookeeper"
+    docker("build", "--tag=zookeeper", f"--file={context}/Containerfile", context)
+
+
+class ZooKeeperImage(engine.DockerTest):
+    def go_in_and_back(self, data_dir, for_zookeeper, for_troupe):
+        """The two functions return the keys of a server's service."""
+        def define(images):
+            self.write_services({f"zoo{n}": {"image": images[n], "hostname": f"zoo{n}", "networks": {"default": {"ipv4_address": f"10.78.0.1{n}"}},
+                                             **(for_troupe if images[n] == "troupe" else for_zookeeper)(n)} for n in NODES}, networks=NETWORK)
+
+        def wait_for(nodes):
+            harness.wait_until(lambda: all(map(servers.mode, nodes)), f"the servers {nodes} serve")
+
+        servers = harness.External(CONNECT)
+        images = dict.fromkeys(NODES, "zookeeper")
+        define(images)
+        self.compose("up", "-d")
+        wait_for(NODES)
+        manual = runbook.Runbook("install.md", "Return to ZooKeeper's image", None, {"/data": data_dir, "super:PASSWORD": zoo_servers.SUPERUSER})
+        loop, swap = re.split(r"(?m)^#.*$", manual.block("sh"))
+        with kept_locks(self, CONNECT):
+            for n in NODES:
+                images[n] = "troupe"
+                define(images)
+                self.compose("up", "-d", f"zoo{n}")
+                harness.wait_until(lambda: "cannot start on this volume now" in self.logs(f"zoo{n}"), f"server {n} has migrated")
+            self.wait_until_healthy("zoo1", "zoo2", "zoo3")
+            self.inside("zoo1", "troupe", "cli", "create /a by-troupe")
+
+            self.shell(loop.replace("--yes", "--dry-run"))
+            output = self.shell(loop)
+            self.assertEqual(output.count("is in place"), 3, output)
+            self.assertNotRegex(output, "rsync|systemctl")
+            self.wait_until_healthy("zoo1")
+            define(dict.fromkeys(NODES, "zookeeper"))
+            self.shell(swap)
+            wait_for(NODES)
+        self.assertEqual(harness.run("cli", "-server", CONNECT, "get /a")[1], "by-troupe\n")
+
+        define(images)
+        self.compose("up", "-d", "zoo1")
+        harness.wait_until(lambda: "ZooKeeper has run since" in self.logs("zoo1"), "the node refuses its outdated data")
+        self.assertNotEqual(attempt("wait", self.container("zoo1"))[1].strip(), "0")
+
+    def test_with_the_variables_and_volumes_of_the_official_image(self):
+        def service(n):
+            return {"environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": SERVER_LINES, "JVMFLAGS": FLAGS, "ZOO_SYNC_LIMIT": 5},
+                    "volumes": [f"data{n}:/data", f"log{n}:/datalog"]}
+        self.go_in_and_back("/data", service, lambda n: {**service(n), "user": "1000"})
+
+    def test_with_those_of_bitnamis_image(self):
+        # Bitnami's ZooKeeper has its transaction log beside the snapshots.
+        self.go_in_and_back(
+            "/bitnami/zookeeper/data",
+            lambda n: {"environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": SERVER_LINES, "ZOO_DATA_LOG_DIR": "/data", "ZOO_SYNC_LIMIT": 5},
+                       "volumes": [f"data{n}:/data"]},
+            lambda n: {"environment": {"ZOO_SERVER_ID": n, "ZOO_SERVERS": "zoo1:2888:3888,zoo2:2888:3888,zoo3:2888:3888", "JVMFLAGS": FLAGS,
+                                       "ALLOW_ANONYMOUS_LOGIN": "yes"},
+                       "volumes": [f"data{n}:/bitnami/zookeeper/data"], "user": "1000"})
+
+
+if __name__ == "__main__":
+    artifacts.main()
