@@ -206,7 +206,7 @@ take_flag() {
 # The key of a switch is the list of lines that it adds.
 take_switch() {
   local line
-  is_yes "$1" || is_no "$1" || [ -z "${!1:-}" ] || fail "$1 is neither yes nor no: correct its value"
+  is_yes "$1" || is_no "$1" || [ -z "${!1:-}" ] || warn "$1 is neither yes nor no, and counts as no: correct its value"
   used+=("$1")
   is_yes "$1" || return 0
   for line in ${key_of[$1]//,/ }; do

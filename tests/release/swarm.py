@@ -20,9 +20,8 @@ class Swarm(engine.DockerTest):
         docker("swarm", "init", "--advertise-addr=127.0.0.1")
         self.addCleanup(docker, "swarm", "leave", "--force")
         servers = " ".join(f"server.{n}=zoo{n}:2888:3888;2181" for n in (1, 2, 3))
-        # Virtual addresses need IPVS, which a test machine's kernel may lack.
-        self.write_services({f"zoo{n}": {"image": "troupe", "hostname": f"zoo{n}", "deploy": {"endpoint_mode": "dnsrr"},
-                                         "environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": servers}} for n in (1, 2, 3)})
+        self.write_services({f"zoo{n}": {"image": "troupe", "hostname": f"zoo{n}", "environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": servers}}
+                             for n in (1, 2, 3)})
         docker("stack", "deploy", "--resolve-image=never", f"--compose-file={self.dir}/compose.yaml", "zk")
         deadline = time.monotonic() + PATIENCE_S
         while len(self.serving()) < 3:

@@ -1,4 +1,5 @@
-# The settings of ZooKeeper services in public compose files, with this test's names, paths and passwords. All keys but these are Compose's:
+# The settings of ZooKeeper services in public compose files and `docker run` commands, with this test's names, paths and passwords.
+# Some have the health check or the command of another file. All keys but these are Compose's:
 #   servers  their number, if not 1; {n} stands for a server's id
 #   config   lines that `troupe node --print-config` must have
 #   needs    the part of the error that says what else than the image's name must change

@@ -108,12 +108,12 @@ class EntryPoint(ZooCfgTest):
         for variables, text in (({**logins, "ZOO_SERVER_PASSWORDS": "hunter2"}, "has 2 users, but"),
                                 ({**logins, "ZOO_SERVER_PASSWORDS": "a,${hunter2}"}, "choose another password"),
                                 ({"ZOO_ENABLE_QUORUM_AUTH": "yes"}, "needs ZOO_QUORUM_SERVER_USERS"),
-                                ({"ZOO_TLS_CLIENT_ENABLE": "yes"}, "ssl.keyStore.location"),
-                                (self.variables(ZOO_ENABLE_AUTH='"yes"'), "neither yes nor no")):
+                                ({"ZOO_TLS_CLIENT_ENABLE": "yes"}, "ssl.keyStore.location")):
             result = self.dry_run(**variables)
             self.assert_refused(result, text)
             self.assertNotIn("hunter2", result[2])
         self.printed(self.variables(ZOO_ENABLE_AUTH="no"))
+        self.assertIn("neither yes nor no", self.dry_run(**self.variables(ZOO_ENABLE_AUTH='"yes"'))[2])
         self.assertIn('enforce-auth-schemes = ["sasl"]', self.printed({**logins, "ZOO_SERVER_PASSWORDS": "a b", "ALLOW_ANONYMOUS_LOGIN": "no"}))
         self.write(f"dataDir={self.dir / OWN}\nclientPort=2182\n", "conf/zoo.cfg")
         self.assert_refused(self.dry_run(ZOO_ENABLE_AUTH="yes"), "ZOO_ENABLE_AUTH=yes is not read")
