@@ -2,6 +2,9 @@
 # Turns the variables of ZooKeeper's images, which variables.tsv lists, into a zoo.cfg.
 # shellcheck disable=SC2034,SC2154  # The entry point sources this file, and its parts share their variables.
 
+bitnami_guards=(ZOO_{ENABLE_AUTH,ENABLE_QUORUM_AUTH,TLS_CLIENT_ENABLE,TLS_QUORUM_ENABLE})
+default_words=
+
 # Sets rows to the names in variables.tsv, and the arrays of its columns.
 read_table() {
   local name images key kind switch default
@@ -34,7 +37,7 @@ print_variables() {
 
 # In Bitnami's image, NAME_FILE names a file with the value of NAME. A value that is not exported stays out of the node's environment.
 read_variable_files() {
-  local name file value
+  local name file value problem
   # Such a node reads no variable.
   if has_mounted_node_conf || [ -e "$own_volume/identity" ]; then
     return 0
@@ -43,7 +46,13 @@ read_variable_files() {
     [[ ${images_of[$name]} = *Bitnami* && $name != *\* ]] || continue
     file=${name}_FILE
     [ -n "${!file:-}" ] || continue
-    [[ -r ${!file} && ! -d ${!file} ]] || fail "user $(id -u) cannot read the file that $file names: mount it, and make it readable"
+    if [[ ! -r ${!file} || -d ${!file} ]]; then
+      # Bitnami's image and earlier releases start without such a file, but a feature that is switched on must not lack its part.
+      problem="user $(id -u) cannot read the file that $file names: mount it, and make it readable"
+      [[ -z ${switch_of[$name]} ]] || ! is_yes "${switch_of[$name]}" || fail "$problem"
+      warn "$problem"
+      continue
+    fi
     value=$(< "${!file}")
     value=${value#$'\xef\xbb\xbf'}
     printf -v "$name" %s "${value%$'\r'}"
@@ -61,6 +70,15 @@ is_no() {
   [[ ${value,,} =~ ^(no|false|0)$ ]]
 }
 
+# Prints the ZOO_CFG_* variables that name a key. No key is all capitals, and servers come from ZOO_SERVERS. The others count as
+# ignored, so that one such as ZOO_CFG_ENFORCE_AUTH_ENABLED stops the start.
+list_key_variables() {
+  local name
+  for name in "${!ZOO_CFG_@}"; do
+    [[ $name = "${name^^}" || $name = ZOO_CFG_server_[0-9]* ]] || echo "$name"
+  done
+}
+
 # Whether a variable asks for something that only a zoo.cfg provides.
 has_variable_for_zoo_cfg() {
   local name
@@ -71,7 +89,7 @@ has_variable_for_zoo_cfg() {
       flag | switch) ! is_yes "$name" || return 0 ;;
     esac
   done
-  [[ -n ${!ZOO_CFG_*} ]]
+  [ -n "$(list_key_variables)" ]
 }
 
 has_bitnami_variables() {
@@ -129,13 +147,22 @@ is_set_up_for_zookeeper() {
     ZOO_{4LW_COMMANDS_WHITELIST,AUTOPURGE_PURGEINTERVAL,AUTOPURGE_SNAPRETAINCOUNT,DATA_DIR,DATA_LOG_DIR} {SERVER_,}JVMFLAGS || return 0
   # Earlier releases started from node.conf in spite of the following signs, so a node with such data continues to.
   [[ ! -e "$own_volume/identity" && $* != *data-dir* && $* != *members* ]] || return 1
-  has_confluent_variables || has_variable_for_zoo_cfg || is_any_set ZOO_PORT{,_NUMBER} || [ "$(print_data_dir)" != "$own_volume" ]
+  if has_confluent_variables || is_any_set ZOO_PORT{,_NUMBER} || [ "$(print_data_dir)" != "$own_volume" ]; then
+    return 0
+  fi
+  has_variable_for_zoo_cfg || return 1
+  # Earlier releases started such a container from node.conf, which allows every word, unless it asked for a protection.
+  local name
+  for name in "${bitnami_guards[@]}"; do
+    ! is_yes "$name" || return 0
+  done
+  default_words='*'
 }
 
 # Whoever sets one of these relies on a protection that the node would run without. $1 is the file that configures the node.
 refuse_bitnami_guards() {
   local name
-  for name in ZOO_{ENABLE_AUTH,ENABLE_QUORUM_AUTH,TLS_CLIENT_ENABLE,TLS_QUORUM_ENABLE}; do
+  for name in "${bitnami_guards[@]}"; do
     ! is_yes "$name" || fail "$name=${!name} is not read, because the node is configured by $1: configure that protection there, and remove the variable"
     used+=("$name")
   done
@@ -217,9 +244,9 @@ take_switch() {
 # Takes the rows of the official image and Bitnami's. As there, ZOO_CFG_a_b is the key a.b, and overrides the other variables.
 take_zoo_settings() {
   local name key
-  for name in "${!ZOO_CFG_@}"; do
+  for name in $(list_key_variables); do
     key=${name#ZOO_CFG_}
-    [[ -z $key || $key = EXTRA ]] || take "${key//_/.}" "$name"
+    take "${key//_/.}" "$name"
   done
   for name in "${rows[@]}"; do
     [ "${images_of[$name]}" != Confluent ] || continue
@@ -315,7 +342,7 @@ take_log_dir() {
   [[ $log_dir = "$data_dir" || ! -e $log_dir/version-2 ]] || has_setting dataLogDir || settings[dataLogDir]=$log_dir
 }
 
-# Sets settings, server_lines, extra_lines and listed_servers.
+# Sets settings, server_lines, extra_lines and listed_servers. The node's arguments follow.
 take_variables() {
   declare -gA settings=([dataDir]=$data_dir)
   server_lines=() listed_servers=0
@@ -330,9 +357,12 @@ take_variables() {
     defaults=(tickTime=3000 initLimit=10 syncLimit=5)
   elif has_bitnami_variables || [ "$data_dir" = "$bitnami_data" ]; then
     defaults=(tickTime=2000 initLimit=10 syncLimit=5)
-    # Bitnami's default lacks ruok, but many health checks send it. A line of the file would override a system property.
-    [[ "${JVMFLAGS:-} ${SERVER_JVMFLAGS:-}" = *4lw.commands.whitelist* ]] || defaults+=("4lw.commands.whitelist=srvr, mntr, ruok")
+    # Bitnami's default lacks ruok, but many health checks send it.
+    default_words=${default_words:-srvr, mntr, ruok}
   fi
+  # A line of the file would override a system property.
+  local flags="$* ${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+  [[ $flags = *zookeeper.4lw.commands.whitelist* ]] || defaults+=("4lw.commands.whitelist=$default_words")
   for key in "${defaults[@]}" maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true; do
     has_setting "${key%=*}" || settings[${key%=*}]=${key#*=}
   done

@@ -103,6 +103,25 @@ class EntryPoint(ZooCfgTest):
                      "max-session-timeout = 50s", "metrics-port = 7000", "sync-timeout = 10s"):
             self.assertIn(line, lines)
 
+    def test_the_four_letter_words_of_earlier_releases_still_answer(self):
+        every_word = 'four-letter-words = ["*", "srvr"]'
+        bitnami = {"ALLOW_ANONYMOUS_LOGIN": "yes", "ZOO_AUTOPURGE_INTERVAL": "1"}
+        self.assertIn(every_word, self.dry_run(**bitnami)[1].splitlines())
+        few_words = 'four-letter-words = ["srvr", "mntr", "ruok"]'
+        self.assertIn(few_words, self.dry_run(**bitnami, ZOO_ENABLE_AUTH="yes")[1].splitlines())
+        self.mount("bitnami")
+        self.assertIn(few_words, self.printed({}))
+        flag = "-Dzookeeper.4lw.commands.whitelist=*"
+        self.assertIn(every_word, self.printed({}, flag))
+        for name in "JVMFLAGS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS":
+            self.assertIn(every_word, self.printed({name: flag}))
+
+    def test_an_unreadable_file_stops_the_start_only_if_its_feature_is_on(self):
+        variables = {"ZOO_SERVER_PASSWORDS_FILE": str(self.dir / "missing")}
+        problem = "cannot read the file that ZOO_SERVER_PASSWORDS_FILE names"
+        self.assertIn(problem, self.data_dir(**variables)[1])
+        self.assert_refused(self.dry_run(**variables, ZOO_ENABLE_AUTH="yes"), problem)
+
     def test_a_protection_that_the_node_would_run_without_stops_the_start(self):
         logins = {"ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "ann,bob"}
         for variables, text in (({**logins, "ZOO_SERVER_PASSWORDS": "hunter2"}, "has 2 users, but"),
@@ -286,7 +305,8 @@ class EntryPoint(ZooCfgTest):
             self.assert_refused(self.dry_run(ZOO_SERVERS=servers), "ZOO_SERVERS has")
 
     def test_no_variable_is_ignored_silently(self):
-        refused = "ZOO_SERVERS_FILE", "ZOO_ENABLE_AUTH_FILE", "ZOOKEEPER_SERVER_2", "ZOOKEEPER_SSL_QUORUM"
+        refused = ("ZOO_SERVERS_FILE", "ZOO_ENABLE_AUTH_FILE", "ZOOKEEPER_SERVER_2", "ZOOKEEPER_SSL_QUORUM", "ZOO_CFG_ENFORCE_AUTH_ENABLED",
+                   "ZOO_CFG_server_2")
         reported = ("ZOO_SERVER_PASSWORDS", "ZOO_TLS_CLIENT_AUTH", "ZK_SERVERS", "ZOOKEEPER_AUTH_PROVIDER_1", "ALLOW_ANONYMOUS_LOGIN",
                     "ZOO_HEAP_SIZE", "KAFKA_JMX_PORT")
         for more in {}, {"JVMFLAGS": "-Xmx1g"}:
