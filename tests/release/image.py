@@ -96,6 +96,15 @@ class Image(engine.DockerTest):
         self.assertEqual(code, 2, output)
         self.assertIn("give --zoo-cfg=/bitnami/zookeeper/data/troupe-zoo.cfg", output)
 
+    def test_commands_have_the_properties_that_the_entry_point_gave_the_node(self):
+        (self.dir / "conf").mkdir()
+        (self.dir / "conf/java.env").write_text('SERVER_JVMFLAGS="-Djava.security.auth.login.config=/conf/jaas.conf"\n')
+        (self.dir / "conf/jaas.conf").write_text('QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="${word}"; };')
+        variables = {"ZOO_STANDALONE_ENABLED": "false", "ZOO_CFG_EXTRA": "quorum.auth.enableSasl=true"}
+        self.start(zoo={"environment": variables, "command": ["-Dword=secret"], "volumes": ["./conf:/conf:ro"]})
+        self.wait_until_healthy("zoo")
+        self.assertIn("node 1 leads", self.inside("zoo", "troupe", "status"))
+
     def test_a_node_with_only_a_tls_port_is_healthy(self):
         public_services.write_certs(self.dir / "certs")
         self.start(zoo1={"hostname": "zoo1", "volumes": ["./certs:/certs:ro"], "environment": {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
+#include <map>
+#include <sstream>
 #include <utility>
 
 #include "actors/kerberos/environment.hpp"
@@ -55,7 +57,8 @@ std::string service_options() {
 node_source source_in_words(const std::vector<std::string>& words) {
   node_source found;
   for (std::size_t at = 0; at < words.size(); ++at) {
-    const auto& word = words[at];
+    auto word = words[at];
+    if (word.starts_with("-D")) word = std::string(word.size() == 2 ? "--property" : "--property=").append(word, 2);
     const auto flag = word.substr(0, word.find('='));
     if (flag != "--config-file" && flag != "--zoo-cfg" && flag != "--set" && flag != "--property") continue;
     std::string value;
@@ -69,6 +72,21 @@ node_source source_in_words(const std::vector<std::string>& words) {
     if (flag == "--property") found.definitions.push_back(value);
   }
   return ::access(found.file().c_str(), R_OK) == 0 ? found : node_source{};
+}
+
+/// The entry point adds java.env, KAFKA_OPTS and JVMFLAGS_FILE to these two variables, so `docker exec` has other values.
+std::vector<std::string> java_definitions_of(pid_t process) {
+  std::map<std::string, std::string> variables;
+  std::ifstream file("/proc/" + std::to_string(process) + "/environ", std::ios::binary);
+  for (std::string entry; std::getline(file, entry, '\0');) {
+    const auto separator = entry.find('=');
+    variables[entry.substr(0, separator)] = entry.substr(separator + 1);
+  }
+  std::vector<std::string> definitions;
+  std::istringstream flags(variables["SERVER_JVMFLAGS"] + " " + variables["JVMFLAGS"]);
+  for (std::string flag; flags >> flag;)
+    if (flag.starts_with("-D")) definitions.push_back(flag.substr(2));
+  return definitions;
 }
 
 /// Beside a zoo.cfg, keys such as `backup` are flags of the service or the container. A command that names its file means them too.
@@ -105,13 +123,18 @@ bool node_source::has_file_of(const node_source& other) const {
 }
 
 node_source container_node_source() {
-  const auto words = actors::arguments_of_process(actors::main_process_id());
+  const auto process = actors::main_process_id();
+  const auto words = actors::arguments_of_process(process);
   // In a bundle, the loader and its options come before the program.
   const auto is_node = [](const std::string& program, const std::string& next) {
     return std::filesystem::path(program).filename() == "troupe" && next == "node";
   };
   const auto start = std::ranges::adjacent_find(words, is_node);
-  return source_in_words({start, words.end()});
+  auto source = source_in_words({start, words.end()});
+  if (source.zoo_cfg.empty()) return source;
+  const auto inherited = java_definitions_of(process);
+  source.definitions.insert(source.definitions.begin(), inherited.begin(), inherited.end());
+  return source;
 }
 
 node_source local_node_source() {
