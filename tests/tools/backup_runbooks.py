@@ -46,7 +46,7 @@ class Runbooks(ScheduledBackups):
         self.wait_for_restore_test()
         client.create("/app/config", b"good", makepath=True)
         self.follow("List, verify and take backups by hand")
-        self.follow("The lease")
+        self.follow("Give the repository to another ensemble")
 
         undo_deletion, undo_write = self.blocks.pop("Undo a deletion or a bad write")
         client.delete("/app", recursive=True)
@@ -58,7 +58,8 @@ class Runbooks(ScheduledBackups):
         harness.close_client(client)
         self.assert_every_node_has(b"good")
 
-        elsewhere = {"A node is down", "A disk is full", "No quorum", "Restore the ensemble", "Restore into a directory"}
+        elsewhere = {"A node is down", "A disk is full", "No quorum", "Restore the ensemble", "Restore into a directory",
+                     "In containers"}
         self.assertEqual(set(self.blocks), elsewhere, "no test runs these blocks")
 
 
