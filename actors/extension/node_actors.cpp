@@ -6,6 +6,8 @@
 #include <caf/send.hpp>
 #include <stdexcept>
 
+#include "schema/actor_error.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -189,7 +191,8 @@ void node_actors::ask(commit::question& q) {
             else if (e == caf::sec::request_receiver_down)
               settle(id, zk::err::system_error, not_there(name));
             else
-              settle(id, zk::err::system_error, "actor '" + name + "': " + home_system().render(e));
+              settle(id, zk::err::system_error,
+                     wire::with_actor_code("actor '" + name + "': " + home_system().render(e), client::code_of(e)));
           });
 }
 

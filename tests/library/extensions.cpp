@@ -103,6 +103,33 @@ TEST_CASE("a leader-only actor answers through a follower, and a graceful stop c
   CHECK(zk.ask("it", "pid").get().bytes != process);
 }
 
+TEST_CASE("the caller of a custom actor that fails learns its code, and that it may have acted") {
+  const testing::ensemble nodes(
+      {1,
+       {plugin_in("REPORTER_PLUGIN")},
+       {R"(actors=[{name="it", type="test.reporter", client-identity="digest:ann", client-password-file="node.conf"}])"}});
+  async::client zk(nodes.connect_string());
+  const auto failure_of = [&](const std::string& actor, const std::string& message) {
+    try {
+      zk.ask(actor, message).get();
+    } catch (const client::failure& error) {
+      return error;
+    }
+    throw std::logic_error("the request has succeeded");
+  };
+  const auto refused = failure_of("it", "refuse");
+  CHECK(refused.is(zk::err::system_error));
+  CHECK(refused.actor_code() == static_cast<int>(zk::err::node_exists));
+  CHECK(refused.may_have_been_done());
+  const auto thrown = failure_of("it", "throw");
+  CHECK(thrown.actor_code() == 0);
+  CHECK(thrown.may_have_been_done());
+  CHECK_FALSE(failure_of("nobody", "").may_have_been_done());
+  const auto timeout = static_cast<int>(zk::err::request_timeout);
+  CHECK(client::failure(timeout, "ask", {}, {}).may_have_been_done());
+  CHECK_FALSE(client::failure(timeout, "call", {}, {}).may_have_been_done());
+}
+
 TEST_CASE("a node that crashes in a custom actor names the plug-in, and serves again without the actor") {
   std::string fault;
   SUBCASE("abort") { fault = "abort"; }

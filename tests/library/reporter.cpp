@@ -24,8 +24,9 @@ extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
                                 {{zk::perm::all, {"auth", ""}}, {zk::perm::read, {"world", "anyone"}}}};
     const auto body = [report, zk = setup.client()](caf::event_based_actor* self) -> caf::behavior {
       client::perform(self, zk, std::chrono::seconds(30), report).then([](const client::created&) {});
-      return {[](const asked& question) -> answered {
-        if (question.bytes == "pid") return {std::to_string(::getpid())};
+      return {[](const asked& question) -> caf::result<answered> {
+        if (question.bytes == "pid") return answered{std::to_string(::getpid())};
+        if (question.bytes == "refuse") return client::make_error(static_cast<std::int32_t>(zk::err::node_exists));
         if (question.bytes == "abort") std::abort();
         if (question.bytes == "exit") std::exit(1);
         if (question.bytes == "_Exit") std::_Exit(1);

@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "schema/actor_error.hpp"
+
 namespace troupe::client {
 
 namespace {
@@ -92,6 +94,15 @@ failure::failure(std::int32_t code, std::string operation, std::string path, std
 std::string_view failure::name() const {
   const auto* known = explain(code_);
   return known != nullptr ? known->name : "UNKNOWN";
+}
+
+bool failure::may_have_been_done() const {
+  if (code_ == code::connection_loss) return true;
+  return operation_ == "ask" && wire::may_have_reached_actor(static_cast<zk::err>(code_), reason_);
+}
+
+std::int32_t failure::actor_code() const {
+  return operation_ == "ask" && is(zk::err::system_error) ? wire::actor_code_of(reason_) : 0;
 }
 
 void say_on_stderr(std::string_view line) {

@@ -23,8 +23,10 @@ class failure : public std::runtime_error {
   const std::string& path() const { return path_; }            ///< empty: it has none, or it is unknown
   const std::string& reason() const { return reason_; }        ///< "the znode exists"
   bool is(zk::err e) const { return code_ == static_cast<std::int32_t>(e); }
-  /// It is a write that may have been done, or may yet be. Otherwise nothing was done.
-  bool may_have_been_done() const { return code_ == code::connection_loss; }
+  /// It is a write that may have been done, or may yet be, or an `ask` on which the actor may have acted. Otherwise nothing was done.
+  bool may_have_been_done() const;
+  /// The code with which a custom actor has failed an `ask`, whose own `code` is SYSTEMERROR. 0: the actor gave none.
+  std::int32_t actor_code() const;
 
  private:
   std::int32_t code_;

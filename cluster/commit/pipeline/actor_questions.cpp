@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/commit/flat_body.hpp"
+#include "schema/actor_error.hpp"
 #include "schema/client.capnp.h"
 
 namespace troupe::commit {
@@ -54,7 +55,7 @@ void actor_questions::on_answer(std::uint64_t id, zk::err error, std::string_vie
   if (auto owed = forwarded_.extract(id)) {
     const bool fits = body.size() <= max_forwarded_answer_bytes;
     owed.mapped().reply.error = fits ? error : zk::err::quota_exceeded;
-    owed.mapped().reply.body = fits ? body : "the actor's answer exceeds 16 MiB; ask it at the leader";
+    owed.mapped().reply.body = fits ? body : wire::answer_too_large;
     fx.proposals.push_back(std::move(owed.mapped()));
     return;
   }
