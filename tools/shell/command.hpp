@@ -59,6 +59,8 @@ void delete_quota(shell&, const arguments&);
 // ensemble_commands.cpp
 void config(shell&, const arguments&);
 void reconfig(shell&, const arguments&);
+// ask_command.cpp
+void ask(shell&, const arguments&);
 // session_commands.cpp
 void connect(shell&, const arguments&);
 void close(shell&, const arguments&);

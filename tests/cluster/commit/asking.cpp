@@ -82,12 +82,12 @@ TEST_CASE_FIXTURE(asking_fixture, "what is no Ask is told so in its place, and n
   CHECK(r->error() == err::marshalling_error);
 }
 
-TEST_CASE_FIXTURE(asking_fixture, "a ZooKeeper client cannot ask") {
+TEST_CASE_FIXTURE(asking_fixture, "a ZooKeeper client can ask too, as the shell does") {
   client z(e);
   z.connect();
-  CHECK(z.call(op::ask, ask_body("audit", "")).error() == err::unimplemented);
-  CHECK(z.ended());
-  CHECK(e.questions.empty());
+  z.send(op::ask, ask_body("audit", ""));
+  CHECK_FALSE(z.ended());
+  CHECK(e.questions.size() == 1);
 }
 
 TEST_CASE_FIXTURE(asking_fixture, "an answer that nobody waits for any more is dropped") {
