@@ -41,6 +41,13 @@ status_value links_value(const status::node_report& report) {
   return null_unless(report.sent_us != 0, std::move(links));
 }
 
+status_value extensions_value(const status::node_report& report) {
+  auto list = status_value::array();
+  for (const auto& one : report.extensions.value_or(std::vector<status::extension_report>{}))
+    list.push_back({{"kind", name_of(one.kind)}, {"name", one.name}, {"state", name_of(one.state)}});
+  return null_unless(report.extensions.has_value(), std::move(list));
+}
+
 void add_reported_values(status_value& to, const status::node_entry& node) {
   const auto report = node.report.value_or(status::node_report{});
   const auto add = [&](const char* key, status_value value) {
@@ -68,6 +75,7 @@ void add_reported_values(status_value& to, const status::node_entry& node) {
   add("memory_used_bytes", report.health.memory_used_bytes);
   add("memory_limit_bytes", report.health.memory_limit_bytes);
   add("peer_connections", links_value(report));
+  add("extensions", extensions_value(report));
   add("certificate_expires_ms", null_if_zero(report.certificate_expires_s * 1000));
 }
 

@@ -169,7 +169,7 @@ std::vector<extension_report> read(capnp::List<wire::ExtensionReport>::Reader fr
   std::vector<extension_report> to;
   to.reserve(limited(from, max_extensions).size());
   for (const auto one : from) {
-    to.push_back({read_enum(one.getKind(), extension_kind::request_type), read_text(one.getName()),
+    to.push_back({read_enum(one.getKind(), extension_kind::plugin), read_text(one.getName()),
                   read_enum(one.getState(), extension_state::failing)});
   }
   return to;

@@ -1,5 +1,6 @@
 /// Findings about custom request types and actors.
 
+#include <array>
 #include <set>
 
 #include "base/text.hpp"
@@ -21,7 +22,8 @@ std::set<std::string> extensions_of_voters(const ensemble_view& view) {
   for (const auto& node : view.nodes) {
     if (!node.report || !node.report->extensions || !view.members.votes(node.id)) continue;
     for (const auto& one : *node.report->extensions)
-      if (one.kind != extension_kind::actor) needed.insert(extension_text(one));
+      if (one.kind == extension_kind::request_type || one.kind == extension_kind::leader_only_actor)
+        needed.insert(extension_text(one));
   }
   return needed;
 }
@@ -31,6 +33,7 @@ void diagnose_extensions_of(const ensemble_view& view, const node_entry& node, s
   std::string suspended;
   std::string failing;
   for (const auto& one : *node.report->extensions) {
+    if (one.kind == extension_kind::plugin) continue;
     const auto name = extension_text(one);
     needed.erase(name);
     if (one.state == extension_state::stuck) append_item(suspended, ", ", name + " (its handler does not return)");
@@ -56,6 +59,16 @@ void diagnose_extensions_of(const ensemble_view& view, const node_entry& node, s
 }
 
 }  // namespace
+
+const char* name_of(extension_kind kind) {
+  constexpr std::array names{"actor", "leader-only actor", "request type", "plug-in"};
+  return names.at(static_cast<std::size_t>(kind));
+}
+
+const char* name_of(extension_state state) {
+  constexpr std::array names{"working", "stuck", "crashed", "failing"};
+  return names.at(static_cast<std::size_t>(state));
+}
 
 void diagnose_extensions(const ensemble_view& view, std::vector<finding>& out) {
   const auto needed = extensions_of_voters(view);

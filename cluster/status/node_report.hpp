@@ -100,15 +100,19 @@ struct refusals {
   std::uint64_t free_bytes = 0;
 };
 
-enum class extension_kind : std::uint8_t { actor, leader_only_actor, request_type };
+/// Releases up to 0.7 read `plugin` as `actor`, which causes no finding.
+enum class extension_kind : std::uint8_t { actor, leader_only_actor, request_type, plugin };
 enum class extension_state : std::uint8_t { working, stuck, crashed, failing };
 
-/// A configured actor, or one version of a plug-in's request type.
+/// A configured actor, one version of a plug-in's request type, or the file name of a plug-in.
 struct extension_report {
   extension_kind kind = extension_kind::actor;
   std::string name{};  ///< of a request type: NAME@VERSION
   extension_state state = extension_state::working;
 };
+
+const char* name_of(extension_kind);
+const char* name_of(extension_state);
 
 struct node_report {
   node_id id = 0;

@@ -17,7 +17,7 @@ class Pages(console.ConsoleTest):
         cls.addClassCleanup(directory.cleanup)
         cls.repository = pathlib.Path(directory.name)
         cls.settings = {"backup": '{to = "%s", archive-every = 200ms}' % cls.repository, "limits": '[{tenant = "/slow", requests = 1}]',
-                        "snapshot-distance": 20}
+                        "snapshot-distance": 20, "actors": '[{name = "audit", type = "troupe.change-feed", file = "audit.jsonl"}]'}
         super().setUpClass()
 
     def plotted_nodes(self, metric):
@@ -43,6 +43,7 @@ class Pages(console.ConsoleTest):
         harness.wait_until(lambda: [row[3].startswith("0x") and int(row[3], 16) >= zxid for row in self.rows("#members")] == [True] * 3,
                            "each node has the last write")
         self.assertEqual([row[2] for row in self.rows("#members")], ["Leader" if n == leader else "Follower" for n in self.ensemble.nodes])
+        harness.wait_until(lambda: self.rows("#extensions") == [["audit", "Actor"] + ["Loaded"] * 3], "the actor of each node is listed")
         self.see_mark("Node %d leads epoch" % leader)
         self.see_mark("Base backup")
         for period, points in (("1 day", 288), ("1 hour", 360), ("10 min", 300)):

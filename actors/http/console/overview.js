@@ -86,6 +86,20 @@ function connectionsOf({ status }) {
   return table(["Round trip", ...members.map(({ id }) => `#To node ${id}`)], rows);
 }
 
+function extensionsOf({ status }) {
+  const all = status.nodes.flatMap((node) => node.extensions ?? []);
+  const distinct = new Map(all.map((one) => [`${one.kind} ${one.name}`, one]));
+  const stateAt = (node, { kind, name }) => {
+    const omitsPlugIns = /^0\.[0-7]\./.test(node.release);
+    if (!node.extensions || (kind === "plug-in" && omitsPlugIns)) return unknown;
+    const state = node.extensions.find((one) => one.kind === kind && one.name === name)?.state;
+    if (!state) return "Not loaded";
+    return state === "working" ? badge("Loaded", "good") : badge(capitalized(state), "warning");
+  };
+  const rows = [...distinct.values()].map((one) => [code(one.name), capitalized(one.kind), ...status.nodes.map((node) => stateAt(node, one))]);
+  return table(["Name", "Kind", ...status.nodes.map(({ id }) => `Node ${id}`)], rows);
+}
+
 function detailsOf({ status, overview: { node, numbers } }) {
   const own = status.nodes.find(({ id }) => id === node.id) ?? {};
   return facts([
@@ -110,11 +124,13 @@ export function showOverview(main) {
   const nodes = make("div", { id: "members" });
   const connections = make("div", { id: "peer-connections" });
   const connectionsCard = card("Peer connections", connections);
+  const extensions = make("div", { id: "extensions" });
+  const extensionsCard = card("Plug-ins, request types and actors", extensions);
   const details = make("div");
   const metrics = make("div");
   const allMetrics = make("details", { toggle: () => tick() }, make("summary", {}, "All metrics"), metrics);
   const plots = new Plots();
-  main.replaceChildren(findings, tiles, card("Nodes", nodes), connectionsCard, plots.element, card("This node", details, allMetrics));
+  main.replaceChildren(findings, tiles, card("Nodes", nodes), connectionsCard, extensionsCard, plots.element, card("This node", details, allMetrics));
   const tick = () => {
     if (!latest.status) return;
     update(findings, ...latest.status.findings.map(findingOf));
@@ -122,6 +138,8 @@ export function showOverview(main) {
     update(nodes, nodesOf(latest));
     connectionsCard.hidden = latest.status.nodes.length < 2;
     update(connections, connectionsOf(latest));
+    extensionsCard.hidden = !latest.status.nodes.some((node) => node.extensions?.length);
+    update(extensions, extensionsOf(latest));
     update(details, detailsOf(latest));
     if (allMetrics.open) update(metrics, metricsOf(latest));
     plots.refresh();

@@ -3,10 +3,12 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
+#include <map>
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "base/printable.hpp"
+#include "base/text.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/links.hpp"
 #include "cluster/status/wording.hpp"
@@ -18,6 +20,7 @@ namespace {
 // Programs parse the first table: its rows, and no other lines, begin with "node-".
 constexpr const char* role_row_format = "{:<9} {:<21} {:>8} {:<12} {:>6} {:>12} {:>9}  {}\n";
 constexpr const char* health_row_format = "{:<4} {:<11} {:>12} {:>8} {:>8} {:>9} {:>10} {:>9}  {:<8} {}\n";
+constexpr const char* extension_row_format = "{:<18} {:<28} {}\n";
 
 std::string level_cell(const status::node_report& report) {
   if (report.known_level == 0) return "-";
@@ -88,6 +91,22 @@ std::string links_text(const status::ensemble_view& view) {
   return heading + "\n" + rows;
 }
 
+std::string extensions_text(const status::ensemble_view& view) {
+  std::map<std::pair<status::extension_kind, std::string>, std::string> nodes_of;
+  for (const auto& node : view.nodes) {
+    if (!node.report || !node.report->extensions) continue;
+    for (const auto& one : *node.report->extensions) {
+      const auto state = one.state == status::extension_state::working ? "" : fmt::format(" ({})", name_of(one.state));
+      append_item(nodes_of[{one.kind, one.name}], ", ", std::to_string(node.id) + state);
+    }
+  }
+  if (nodes_of.empty()) return {};
+  auto text = "\n" + fmt::format(extension_row_format, "extension", "name", "nodes");
+  for (const auto& [extension, nodes] : nodes_of)
+    text += fmt::format(extension_row_format, name_of(extension.first), printable(extension.second), nodes);
+  return text;
+}
+
 std::string standby_text(const status::ensemble_view& view) {
   std::string rows;
   for (const auto& node : view.nodes)
@@ -122,6 +141,7 @@ std::string status_text(const surveyed_ensemble& surveyed) {
     for (const auto& node : view.nodes) text += health_row(view, node);
   }
   text += links_text(view);
+  text += extensions_text(view);
   text += standby_text(view);
   if (const auto* backups = view.backups()) text += backups_text(*backups, view.now_ms);
   return text + findings_text(surveyed.now.findings, view.now_ms) + "\n" + status::verdict_line(surveyed.now) + "\n";
