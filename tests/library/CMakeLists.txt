@@ -29,6 +29,7 @@ troupe_test_needs(library/recipe_promises troupe plugin_versions)
 set(archives async recipe_logic client_core sockets tree schema base)
 list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:troupe_\\0>")
 set(arguments_temporaries ${CMAKE_BINARY_DIR}/generated ${archives})
+set(arguments_custom_actor_tools $<TARGET_FILE:plugin_reporter>)
 troupe_python_tests(library . NOT_SANITIZED temporaries)  # g++ cannot link libraries that have clang's sanitizers
 add_library(library_temporaries OBJECT EXCLUDE_FROM_ALL temporaries.cpp)  # gives clang-tidy its compile command
 target_link_libraries(library_temporaries PRIVATE troupe_async)

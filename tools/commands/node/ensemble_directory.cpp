@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
+#include <sstream>
 #include <system_error>
 
 #include "actors/config/configuration_reader.hpp"
@@ -176,6 +177,17 @@ ensemble read_ensemble(const fs::path& directory) {
     if (const auto changed = persistence::read_directory(n.config.data_dir).usable_members(n.config.membership()))
       n.config.take_members(*changed);
   return result;
+}
+
+bool has_setting(const ensemble& nodes, const std::string& setting) {
+  const auto line = "\n" + in_file_syntax(setting) + "\n";
+  return std::ranges::all_of(nodes, [&](const ensemble_node& node) {
+    std::ostringstream file;
+    file << std::ifstream(node.config_file()).rdbuf() << '\n';
+    auto text = file.str();
+    std::erase(text, '\r');
+    return text.find(line) != std::string::npos;
+  });
 }
 
 std::string connect_string(const ensemble& nodes) {

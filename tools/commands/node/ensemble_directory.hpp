@@ -60,6 +60,9 @@ bool holds_ensemble(const std::filesystem::path& directory);
 /// Reads node-1, node-2, ... Throws usage_error if there are none or if a file is wrong.
 ensemble read_ensemble(const std::filesystem::path& directory);
 
+/// Whether the file of each node has "key = value" as `create_ensemble` writes it.
+bool has_setting(const ensemble&, const std::string& setting);
+
 std::string connect_string(const ensemble&);
 
 /// An flock, held while it lives. Waits for whoever has it.

@@ -50,17 +50,17 @@ void check_agreement(const up_options& options, const ensemble& nodes) {
     throw usage_error("--nodes=" + std::to_string(*options.nodes) + ", " + in_dir + "of " +
                       std::to_string(nodes.size()) + ": leave --nodes out, or choose another --dir");
   }
-  if (options.actor_base_port || options.peer_base_port) {
+  const auto& first = nodes.front().config;
+  const bool has_other_peer_port =
+      options.peer_base_port && first.peer_address && *options.peer_base_port != first.peer_address->port;
+  if (options.actor_base_port.value_or(first.actor_port) != first.actor_port || has_other_peer_port) {
     throw usage_error("--actor-base-port and --peer-base-port are for a new ensemble, " + in_dir +
-                      "already: edit its node-*/node.conf");
+                      "with other ports: edit its node-*/node.conf");
   }
   if (options.base_port && *options.base_port != nodes.front().config.client_port) {
     throw usage_error("--base-port=" + std::to_string(*options.base_port) + ", " + in_dir + "at " +
                       std::to_string(nodes.front().config.client_port) +
                       ": leave --base-port out, or choose another --dir");
-  }
-  if (!options.settings.empty()) {
-    throw usage_error("--set is for a new ensemble, " + in_dir + "already: edit its node-*/node.conf");
   }
 }
 
@@ -95,6 +95,22 @@ void take_setting(const std::string& setting, ensemble_plan& plan) {
     throw usage_error("--set=" + setting + ": '" + key + "' must be a whole number from 0 to 65535");
   }
   (key == "actor-port" ? plan.actor_base_port : plan.http_base_port) = *port;
+}
+
+/// The command that created an ensemble may be repeated, but it changes no file.
+void check_settings_agree(const up_options& options, const ensemble& nodes) {
+  const auto& first = nodes.front().config;
+  for (const auto& setting : options.settings) {
+    ensemble_plan plan;
+    take_setting(setting, plan);
+    const bool agrees = plan.actor_base_port.value_or(first.actor_port) == first.actor_port &&
+                        plan.http_base_port.value_or(first.http_port) == first.http_port &&
+                        (plan.settings.empty() || has_setting(nodes, plan.settings.front()));
+    if (agrees) continue;
+    throw usage_error("--set is for a new ensemble, but " + options.directory.string() +
+                      " holds an ensemble without this value of '" + setting.substr(0, setting.find('=')) +
+                      "': edit its node-*/node.conf, or leave that --set out");
+  }
 }
 
 /// All ports of the next try, those that were chosen too.
@@ -273,6 +289,7 @@ int up_command(const up_options& options) {
   if (existed) {
     nodes = read_ensemble(options.directory);
     check_agreement(options, nodes);
+    check_settings_agree(options, nodes);
   } else {
     nodes = make_ensemble(options);
   }
