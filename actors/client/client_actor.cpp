@@ -5,6 +5,7 @@
 #include <caf/mailbox_element.hpp>
 
 #include "actors/client/errands.hpp"
+#include "actors/client/local_receiver.hpp"
 #include "actors/client/replies.hpp"
 #include "actors/io/boxed.hpp"
 
@@ -124,6 +125,7 @@ void client_actor::on_request(const Request& r, std::int64_t deadline_ms, std::u
     if (engine_.closed()) send(this, box(finished{}));
   }
   if constexpr (std::is_same_v<Request, subscribe>) {
+    if (is_remote(r.who)) return then->fail(remote_receiver_failure("subscribe", r.path));
     const auto subscription = engine_.subscribe(r.path, r.where, r.since, r.with_data, deadline_ms, std::move(then));
     if (subscription == 0 || !r.who) return;
     monitor_once(r.who);
@@ -140,6 +142,7 @@ void client_actor::notify(const caf::actor& who, Message&& message) {
 }
 
 void client_actor::on_watch(const watch_session& w) {
+  if (is_remote(w.who)) return response<session_event>(*this, 0).fail(remote_receiver_failure("watch_session", {}));
   response<session_event>(*this, 0).succeed(engine_.session());
   if (!w.who) return;
   monitor_once(w.who);

@@ -1,5 +1,7 @@
 #include "actors/client/recipes/cache.hpp"
 
+#include "actors/client/local_receiver.hpp"
+
 namespace troupe::recipes {
 
 namespace {
@@ -48,6 +50,7 @@ class cache_actor final : public recipe_actor {
 }  // namespace
 
 caf::actor spawn_cache(caf::actor_system& system, const caf::actor& client, cache_options o) {
+  client::require_local(o.who);
   o.path = checked_path(std::move(o.path));
   return system.spawn<cache_actor>(client, std::move(o));
 }

@@ -1,5 +1,6 @@
 #include "actors/client/recipes/election.hpp"
 
+#include "actors/client/local_receiver.hpp"
 #include "actors/client/recipes/logic/lock_state.hpp"
 
 namespace troupe::recipes {
@@ -43,10 +44,10 @@ class candidate_actor final : public recipe_actor, contender::port {
     if (std::exchange(leads_, false) && who_) send(who_, resigned{});
   }
 
-  void held(zxid_t fencing, const std::string&) override {
+  void held(zxid_t fencing, const std::string& entry) override {
     leads_ = true;
     fencing_ = fencing;
-    if (who_) send(who_, elected{fencing});
+    if (who_) send(who_, elected{fencing, entry});
   }
   /// CAF answers a request when its handler returns, so the leader's earlier work has ended by then.
   bool keep_in_doubt() override {
@@ -92,6 +93,7 @@ class candidate_actor final : public recipe_actor, contender::port {
 }  // namespace
 
 caf::actor spawn_candidate(caf::actor_system& system, const caf::actor& client, candidate_options o) {
+  client::require_local(o.who);
   o.line = election_options(std::move(o.line), lock_kind::candidate);
   return system.spawn<candidate_actor>(client, std::move(o));
 }

@@ -18,6 +18,7 @@
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
+#include <concepts>
 
 #include "actors/client/recipes/logic/contender.hpp"
 #include "actors/client/recipes/logic/leader.hpp"
@@ -33,7 +34,12 @@ struct candidate_options {
 // ---- to `who`
 struct elected {
   zxid_t fencing = 0;
+  std::string entry{};  ///< the leader's znode, relative to the path of the election
 };
+/// As the first operation of a multi, makes the multi fail if the leader is deposed.
+inline client::check fence(const std::string& path, const std::same_as<elected> auto& leadership) {
+  return {child(path, leadership.entry), -1};  // A template, so that fence(path, {...}) still takes a lock_held.
+}
 struct resigned {};
 struct not_eligible {
   std::int32_t code = 0;
@@ -46,6 +52,15 @@ struct step_down {};
 struct ask_leader {};
 
 caf::actor spawn_candidate(caf::actor_system&, const caf::actor& client, candidate_options);
+
+struct election_observer_options {
+  std::string path{};
+  /// Gets `leader` at first and after each change; its `fencing` is 0 while nobody leads. If the path cannot be read, it gets
+  /// `not_eligible`, and the observer ends.
+  caf::actor who{};
+};
+/// Follows an election without standing in it. It answers `ask_leader`, and sees only the candidates whose znodes it may read.
+caf::actor spawn_election_observer(caf::actor_system&, const caf::actor& client, election_observer_options);
 
 }  // namespace troupe::recipes
 

@@ -1,5 +1,7 @@
 #include "actors/client/recipes/membership.hpp"
 
+#include "actors/client/local_receiver.hpp"
+
 namespace troupe::recipes {
 
 namespace {
@@ -81,6 +83,7 @@ class membership_actor final : public recipe_actor, belonging::port {
 }  // namespace
 
 caf::actor spawn_membership(caf::actor_system& system, const caf::actor& client, membership_options o) {
+  client::require_local(o.who);
   o.path = checked_path(std::move(o.path));
   return system.spawn<membership_actor>(client, std::move(o));
 }

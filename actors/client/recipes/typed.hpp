@@ -54,6 +54,7 @@ using lock = recipe<caf::replies_to<recipes::acquire>::with<recipes::lock_held>,
                     caf::replies_to<recipes::release>::with<troupe::client::done>>;
 using candidate = recipe<caf::replies_to<recipes::step_down>::with<troupe::client::done>,
                          caf::replies_to<recipes::ask_leader>::with<recipes::leader>>;
+using election_observer = recipe<caf::replies_to<recipes::ask_leader>::with<recipes::leader>>;
 using membership = recipe<caf::replies_to<recipes::join_group>::with<recipes::joined>,
                           caf::replies_to<recipes::leave_group>::with<troupe::client::done>,
                           caf::replies_to<recipes::ask_members>::with<recipes::member_list>>;
@@ -86,6 +87,10 @@ inline lock spawn_lock(caf::actor_system& system, const client& zk, recipes::loc
 }
 inline candidate spawn_candidate(caf::actor_system& system, const client& zk, recipes::candidate_options o) {
   return spawn_by<candidate>(recipes::spawn_candidate, system, zk, std::move(o));
+}
+inline election_observer spawn_election_observer(caf::actor_system& system, const client& zk,
+                                                 recipes::election_observer_options o) {
+  return spawn_by<election_observer>(recipes::spawn_election_observer, system, zk, std::move(o));
 }
 inline membership spawn_membership(caf::actor_system& system, const client& zk, recipes::membership_options o) {
   return spawn_by<membership>(recipes::spawn_membership, system, zk, std::move(o));

@@ -18,4 +18,13 @@ void read_leader(surroundings& out, const std::string& path,
   });
 }
 
+std::optional<std::string> leading_znode(const std::string& path, const mirror::contents& znodes) {
+  std::vector<std::string> names;
+  for (const auto& [znode, content] : znodes)
+    if (znode != path && parent_of(znode) == path) names.push_back(name_of(znode));
+  const auto line = line_of(names);
+  if (line.empty()) return std::nullopt;
+  return child(path, line.front());
+}
+
 }  // namespace troupe::recipes

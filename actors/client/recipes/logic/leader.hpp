@@ -1,6 +1,9 @@
 #pragma once
 /// Reads which candidate leads an election.
 
+#include <optional>
+
+#include "actors/client/recipes/logic/mirror.hpp"
 #include "actors/client/recipes/logic/surroundings.hpp"
 
 namespace troupe::recipes {
@@ -12,5 +15,8 @@ struct leader {
 
 /// The result is as current as the client's node.
 void read_leader(surroundings&, const std::string& path, const std::function<void(std::int32_t code, const leader&)>&);
+
+/// The path of the first candidate in a copy of the subtree of `path`.
+std::optional<std::string> leading_znode(const std::string& path, const mirror::contents&);
 
 }  // namespace troupe::recipes
