@@ -16,3 +16,16 @@ if(NOT TARGET caf::core)
   set_target_properties(caf::core PROPERTIES IMPORTED_LOCATION "${CAF_CORE_LIBRARY}"
     INTERFACE_INCLUDE_DIRECTORIES "${CAF_INCLUDE_DIR}" INTERFACE_LINK_LIBRARIES Threads::Threads)
 endif()
+
+# Only troupe::named needs CAF's I/O module.
+if(NOT TARGET caf::io)
+  get_filename_component(troupe_caf_directory "${CAF_CORE_LIBRARY}" DIRECTORY)
+  find_library(CAF_IO_LIBRARY caf_io HINTS "${troupe_caf_directory}")
+  mark_as_advanced(CAF_IO_LIBRARY)
+  if(NOT CAF_IO_LIBRARY)
+    message(STATUS "CAF's I/O module (libcaf_io) was not found. Only troupe::named needs it.")
+    return()
+  endif()
+  add_library(caf::io UNKNOWN IMPORTED GLOBAL)
+  set_target_properties(caf::io PROPERTIES IMPORTED_LOCATION "${CAF_IO_LIBRARY}" INTERFACE_LINK_LIBRARIES caf::core)
+endif()

@@ -1,5 +1,6 @@
 # Troupe for programs outside this tree, by find_package(troupe), FetchContent or add_subdirectory. troupe::async and troupe::testing
-# need no CAF, troupe::troupe has all clients, and troupe::plugin is for plug-ins (plugin.cmake).
+# need no CAF, troupe::troupe has all clients, troupe::named adds named actors and CAF's I/O module, and troupe::plugin is for
+# plug-ins (plugin.cmake).
 #
 #   include/troupe/*.hpp                       the public headers: <troupe/client.hpp>
 #   include/troupe/{base,schema,cluster,actors} what these include; programs may name them as in this tree: "actors/client/messages.hpp"
@@ -24,6 +25,9 @@ add_library(troupe_library INTERFACE)
 set_target_properties(troupe_library PROPERTIES EXPORT_NAME troupe)
 target_link_libraries(troupe_library INTERFACE troupe_client troupe_tree troupe_recipes troupe_async caf::core)
 add_library(troupe::troupe ALIAS troupe_library)
+if(TARGET troupe_named)
+  target_link_libraries(troupe_named INTERFACE troupe_library)
+endif()
 add_library(troupe::async ALIAS troupe_async)
 add_library(troupe::testing ALIAS troupe_testing)
 
@@ -38,7 +42,7 @@ endif()
 # In link order.
 set(actor_libraries troupe_recipes troupe_client troupe_io)
 set(async_libraries troupe_testing troupe_async troupe_recipe_logic troupe_client_core troupe_sockets troupe_tree troupe_schema troupe_base)
-set(package_libraries ${actor_libraries} ${async_libraries})
+set(package_libraries troupe_named ${actor_libraries} ${async_libraries})
 set(package_targets troupe_library troupe_plugin troupe_warnings ${package_libraries})
 foreach(target IN LISTS package_targets)
   string(REGEX REPLACE "^troupe_(library$)?" "" name ${target})
@@ -75,3 +79,4 @@ function(troupe_pkg_config pc_name pc_description pc_requires)
 endfunction()
 troupe_pkg_config(troupe-async "Troupe's asynchronous client and test ensemble, without CAF" "capnp-json capnp openssl" ${async_libraries})
 troupe_pkg_config(troupe "All clients of Troupe, with CAF 0.17" troupe-async ${actor_libraries} caf_core)
+troupe_pkg_config(troupe-named "Named actors of Troupe, with the I/O module of CAF 0.17" troupe troupe_named caf_io)

@@ -11,6 +11,8 @@ if(TARGET troupe_client)
   target_link_libraries(call_bench PRIVATE troupe_client troupe_warnings)
   add_executable(catch_up_bench EXCLUDE_FROM_ALL catch_up_bench.cpp)
   target_link_libraries(catch_up_bench PRIVATE troupe_client troupe_warnings)
+  add_executable(named_bench EXCLUDE_FROM_ALL named_bench.cpp)
+  target_link_libraries(named_bench PRIVATE troupe_named troupe_testing troupe_warnings)
   add_executable(fleet_bench EXCLUDE_FROM_ALL fleet_bench.cpp)
   target_link_libraries(fleet_bench PRIVATE troupe_client troupe_warnings)
   # With glibc's allocator its 10,000 handshakes take a sixth longer, and the nodes wait for them.

@@ -10,6 +10,7 @@ EXPECTED_OUTPUT = {
     "async": r"hello\n",
     "blocking": r"hello, once at a time\n",
     "client": r"/hello is there\n",
+    "named": r"hello, world\n",
     "portable": r"blue\n",
     "recipes": r"holder \d+\n",
     "testing": r"(troupe client: .*\n)*still here\n(troupe client: .*\n)*",
@@ -43,7 +44,8 @@ def build(troupe_build, prefix, directory):
     (directory / "headers.cpp").write_text(source_of(prefix))
     environment = dict(os.environ, PKG_CONFIG_PATH=str(next(prefix.rglob("troupe.pc")).parent))
     assert "-lcaf" not in run("pkg-config", "--libs", "troupe-async", env=environment)
-    flags = run("pkg-config", "--cflags", "--libs", "troupe", env=environment).split()
+    assert "-lcaf_io" not in run("pkg-config", "--libs", "troupe", env=environment)
+    flags = run("pkg-config", "--cflags", "--libs", "troupe-named", env=environment).split()
     run(cached(troupe_build, "CMAKE_CXX_COMPILER"), "-std=c++20", "-Wall", "-Werror", "headers.cpp", "-o", "examples", *flags, cwd=directory)
     return directory / "examples"
 

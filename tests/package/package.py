@@ -3,7 +3,7 @@
 Installs to a temporary prefix from a build that lacks a library, as after ./dev run, builds against it by find_package, and runs
 against an ensemble of the installed executable:
   outside/    what programs of the first release look like: every operation, recipes, request types, by the names that they had then,
-              with a copy of examples/request_type; the nodes load its two plug-ins
+              with a copy of examples/request_type; the nodes load its two plug-ins. A copy of examples/box_office shows its failover
   neighbour/  a program with folders named as Troupe's, whose client is a part of a shared library: what came later
 It also runs the examples of the headers, and follows the guide (guide.py)."""
 
@@ -50,13 +50,16 @@ def main():
         # A copy, so that nothing of the tree is found by a relative path.
         source, outside = directory / "source", directory / "outside"
         run("cp", "-r", HERE / "outside", source)
-        run("cp", "-r", SOURCE / "examples" / "request_type", source)
+        run("cp", "-r", SOURCE / "examples" / "request_type", SOURCE / "examples" / "box_office", source)
         neighbour = directory / "neighbour"
         for project, to in (source, outside), (HERE / "neighbour", neighbour):
             configure(build, project, to, "-DCMAKE_PREFIX_PATH=%s" % prefix)
             run("cmake", "--build", to)
         examples = header_examples.build(build, prefix, directory / "headers")
         os.environ["TROUPE"] = str(prefix / "bin" / "troupe")
+        assert "caf_io" not in run("ninja", "-C", outside, "-t", "commands", "outside"), "only named actors may need caf_io"
+        sales = run(outside / "box_office" / "box_office", outside / "box_office" / "libtickets.so", timeout=120)
+        assert "Grace has seat 2" in sales, sales
         guide.follow_without_caf(directory / "guide", prefix / "bin", CMAKE_PREFIX_PATH=str(prefix), CXX=cached(build, "CMAKE_CXX_COMPILER"))
         import harness
         plugins = [outside / "liboutside_plugin.so", outside / "request_type" / "libbank.so"]

@@ -48,6 +48,8 @@ ALLOWED = {
     "actors/client/testing": "actors/io actors/client/core",
     "actors/client": "actors/io actors/client/core",
     "actors/client/recipes": "actors/client actors/client/core actors/client/recipes/logic",
+    "actors/client/named/logic": "actors/client/core actors/client/recipes/logic",
+    "actors/client/named": "actors/client actors/client/core actors/client/recipes actors/client/recipes/logic actors/client/named/logic",
     "actors/operations/data": "cluster/tree actors/zkclient",
     "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",
@@ -81,7 +83,7 @@ ALLOWED = {
     "tools": "tools/commands",
 
     "include/troupe": "cluster/extension actors/client actors/client/recipes actors/extension actors/client/async actors/client/testing "
-                      "actors/client/core",
+                      "actors/client/core actors/client/named",
 }
 
 # The includes that go against the table, and so close a cycle: the headers that a folder may include nevertheless.

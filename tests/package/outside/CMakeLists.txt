@@ -14,3 +14,5 @@ target_link_libraries(outside_plugin PRIVATE troupe::plugin)
 
 # A copy of examples/request_type, which package.py puts here: a type with schemas of its own.
 add_subdirectory(request_type)
+# A copy of examples/box_office: named actors.
+add_subdirectory(box_office)

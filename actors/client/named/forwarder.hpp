@@ -1,0 +1,82 @@
+#pragma once
+/// Holds the messages of a proxy, and carries out the verdicts of its router. Any thread may call it.
+///
+/// Requests and replies pass on the threads of their senders, because two more trips through CAF's scheduler would take about as long as
+/// the network. Messages leave in the order of the verdicts, but never under the lock: CAF answers for an ended actor within `enqueue`.
+
+#include <caf/actor.hpp>
+#include <caf/mailbox_element.hpp>
+#include <mutex>
+#include <unordered_map>
+
+#include "actors/client/named/logic/router.hpp"
+#include "actors/client/named/options.hpp"
+
+namespace troupe::named {
+
+class forwarder {
+ public:
+  using event = std::function<void(router&, std::int64_t now_ms, router_effects&)>;
+
+  forwarder(caf::actor_system&, router_settings, decltype(proxy_options::key),
+            std::function<void(const std::string&)> log);
+
+  /// `controller` gets a tick_atom when the router needs one. `return_address` is the sender of all forwarded requests.
+  void open(caf::actor controller, caf::actor return_address);
+  void close();
+
+  /// `proxy` lives until the message has reached its end.
+  void on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr, caf::execution_unit*);
+  void on_reply(caf::mailbox_element_ptr, caf::execution_unit*);
+
+  /// For the controller: passes an event to the router, and returns the dials and drops.
+  router_effects apply(const event&);
+  router_effects on_connected(link_number, const caf::actor&);
+
+ private:
+  /// Who gets the end of a request.
+  struct caller {
+    caf::strong_actor_ptr proxy;
+    caf::strong_actor_ptr sender;
+    caf::message_id id;
+    caf::mailbox_element::forwarding_stack stages;
+  };
+  struct held {
+    caller from;
+    caf::mailbox_element_ptr message;  ///< empty once it is sent
+  };
+  struct outgoing {
+    caf::strong_actor_ptr to;  ///< empty: the message is dropped
+    caf::mailbox_element_ptr message;
+    held finished{};  ///< Its actors must not be destroyed under the lock.
+  };
+
+  std::optional<std::string> key_of(caf::mailbox_element_ptr&) const;
+  void carry_out(std::unique_lock<std::mutex>, router_effects&, caf::execution_unit*);
+  void schedule_tick(std::int64_t time_ms);
+  void forward(message_number, const caf::actor& target);
+  void fail(const router_effects::verdict&, router_effects&);
+  void answer(held request, caf::mailbox_element_ptr reply);
+  caf::mailbox_element_ptr error_message(std::int32_t code, const std::string& why) const;
+  void drain(std::unique_lock<std::mutex>&, caf::execution_unit*);
+
+  caf::actor_system& system_;
+  const std::string path_;
+  const decltype(proxy_options::key) key_;
+  const std::function<void(const std::string&)> log_;
+
+  std::mutex mutex_;
+  router router_;
+  caf::actor controller_;
+  caf::actor return_address_;
+  std::optional<std::int64_t> first_tick_ms_;  ///< for messages that came before `open`
+  std::map<link_number, caf::actor> links_;
+  std::unordered_map<message_number, held> held_;
+  message_number last_message_ = 0;
+  std::vector<outgoing> outbox_;
+  bool is_draining_ = false;
+  std::size_t dropped_ = 0;
+  std::int64_t quiet_until_ms_ = 0;
+};
+
+}  // namespace troupe::named

@@ -1,0 +1,28 @@
+#pragma once
+/// The data of the znode of a named actor. It is text with one KEY=VALUE in each line, and readers ignore unknown keys:
+///
+///     address=10.0.0.7:4242
+///     actor=5f0c...
+///     accepts=caf::replies_to<@str>::with<@i32>
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "schema/endpoint.hpp"
+
+namespace troupe::named {
+
+struct announcement {
+  endpoint address{};
+  /// Random, so that a stale znode never leads to another actor at a reused port.
+  std::string actor{};
+  std::set<std::string> accepts{};  ///< CAF's signatures of a typed actor
+  bool operator==(const announcement&) const = default;
+};
+
+std::string to_text(const announcement&);
+std::optional<announcement> parse_announcement(std::string_view);
+
+}  // namespace troupe::named

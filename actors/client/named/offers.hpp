@@ -1,0 +1,25 @@
+#pragma once
+/// The actors that keep a singleton's candidacy or a service's registration.
+///
+/// Owns    the znode, the row in the actor table, and a singleton's actor
+/// Takes   recipes::stop or an exit message; the end of the offered actor
+/// Exits   after either message, with its client, and with the member of a service
+
+#include "actors/client/named/reception.hpp"
+
+namespace troupe::named {
+
+struct offer {
+  std::string path;
+  announcement entry;
+  std::shared_ptr<actor_table> table;
+  std::function<void(const std::string&)> log;
+};
+
+using singleton_factory = std::function<caf::actor(const leadership&)>;
+
+caf::actor spawn_singleton(caf::actor_system&, const caf::actor& client, offer, singleton_factory,
+                           std::chrono::milliseconds time_to_stop);
+caf::actor spawn_service(caf::actor_system&, const caf::actor& client, offer, caf::actor member);
+
+}  // namespace troupe::named

@@ -1,0 +1,52 @@
+#pragma once
+/// The options of named actors, what a singleton gets, and what an error of a proxy means.
+
+#include <caf/fwd.hpp>
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "actors/client/core/failure.hpp"
+
+namespace troupe::named {
+
+struct registry_options {
+  /// Where this process accepts connections of other processes. Whoever reaches that port can send any message to any actor of this
+  /// process. Empty: no port is opened, and the registry offers only proxies.
+  std::string listen_host{};
+  std::uint16_t listen_port = 0;  ///< 0: any free port
+  /// What other processes connect to, if that differs. A wildcard in `listen_host` needs `advertised_host`.
+  std::string advertised_host{};
+  std::uint16_t advertised_port = 0;
+  /// A singleton that has not ended so long after its exit message is killed, and gives up its leadership.
+  std::chrono::milliseconds time_to_stop{5'000};
+  /// Gets what no caller learns, such as a refused registration or a dropped message. It is called on any thread.
+  std::function<void(std::string_view)> log = client::say_on_stderr;
+};
+
+/// What a singleton needs to make the writes of a deposed predecessor fail.
+struct leadership {
+  client::check
+      fence{};         ///< As the first operation of a multi, it makes the multi fail once this singleton is deposed.
+  zxid_t fencing = 0;  ///< It grows from singleton to singleton, so other resources can reject lower numbers.
+};
+
+struct proxy_options {
+  /// Messages with equal keys go to the same member of a service. Messages without a key go to the members in turn.
+  /// It is called on the threads of the senders.
+  std::function<std::optional<std::string>(const caf::message&)> key{};
+  std::size_t max_messages = 10'000;                 ///< that are buffered, or wait for a reply
+  std::chrono::milliseconds buffer_timeout{30'000};  ///< how long a message waits for a reachable actor
+  std::chrono::milliseconds reply_timeout{30'000};   ///< how long a sent request waits for its reply
+  std::chrono::milliseconds connect_timeout{3'000};
+};
+
+/// For `proxy_options::key`: the first std::string of a message.
+std::optional<std::string> first_string(const caf::message&);
+
+/// For the error of a request to a proxy. False: no actor has got the request or will get it, so it is safe to send it again.
+/// `client::failure_of` gives the code and the text of the error.
+bool may_have_been_delivered(const caf::error&);
+
+}  // namespace troupe::named

@@ -1,0 +1,72 @@
+#pragma once
+/// The named actors of one process: the singletons and services that it offers, and its proxies for those of any process.
+///
+/// The actor system must have loaded caf::io::middleman, and all types in the messages must be known to it (add_message_type).
+/// Methods may be called from any thread. They return at once, and throw std::invalid_argument for arguments that cannot work.
+
+#include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/actor_system.hpp>
+#include <memory>
+#include <set>
+#include <type_traits>
+#include <utility>
+
+#include "actors/client/named/options.hpp"
+
+namespace troupe::named {
+
+class registry {
+ public:
+  /// `client` is a client actor, which must outlive the registry. Throws std::runtime_error if the port cannot be opened.
+  registry(caf::actor_system&, caf::actor client, registry_options = {});
+  /// Stops the singletons, withdraws the services and ends the proxies. It blocks until the znodes are gone, so that other processes
+  /// take over at once, but for at most two seconds more than `time_to_stop`.
+  ~registry();
+  registry(const registry&) = delete;
+  registry& operator=(const registry&) = delete;
+
+  /// Offers to run the singleton of `path`. Each time that this process is elected, `factory(const leadership&)` spawns the actor and
+  /// returns its handle, typed or not. The actor gets an exit message when its session has expired, when its znode is deleted, or
+  /// after a quarter of the session timeout without a connection. When the actor ends, the next process takes over, and this one
+  /// queues up again.
+  ///
+  /// Returns an actor that withdraws the offer when it gets `recipes::stop` or an exit message. It need not be kept.
+  template <class Factory>
+  caf::actor singleton(std::string path, Factory factory) {
+    using handle = std::decay_t<std::invoke_result_t<Factory&, const leadership&>>;
+    return offer_singleton(std::move(path), system_.message_types<handle>(),
+                           [factory = std::move(factory)](const leadership& term) mutable {
+                             return caf::actor_cast<caf::actor>(factory(term));
+                           });
+  }
+
+  /// Registers an actor under `path` until it ends, also across new sessions. Returns an actor as `singleton` does.
+  template <class Handle>
+  caf::actor service(std::string path, const Handle& member) {
+    return offer_service(std::move(path), system_.message_types<Handle>(), caf::actor_cast<caf::actor>(member));
+  }
+
+  /// Returns a handle that forwards each message at most once to the singleton or a member of the service at `path`, in order for
+  /// each sender and target. Each request gets a reply or an error: see `may_have_been_delivered`. The proxy ends with an exit
+  /// message, with its last handle, or with the registry or its client.
+  template <class Handle = caf::actor>
+  Handle proxy(std::string path, proxy_options options = {}) {
+    return caf::actor_cast<Handle>(open_proxy(std::move(path), system_.message_types<Handle>(), std::move(options)));
+  }
+
+  /// The HOST:PORT that other processes connect to. It is empty without `listen_host`.
+  std::string address() const;
+
+ private:
+  using signatures = std::set<std::string>;
+  caf::actor offer_singleton(std::string path, signatures, std::function<caf::actor(const leadership&)>);
+  caf::actor offer_service(std::string path, signatures, caf::actor member);
+  caf::actor open_proxy(std::string path, signatures, proxy_options);
+
+  struct implementation;
+  caf::actor_system& system_;
+  std::unique_ptr<implementation> impl_;
+};
+
+}  // namespace troupe::named

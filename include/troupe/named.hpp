@@ -1,0 +1,33 @@
+#pragma once
+/// Named actors: singletons and services that fail over between processes, and proxies that find them. Link to troupe::named.
+///
+///     #include <caf/all.hpp>
+///     #include <caf/io/middleman.hpp>
+///     #include <iostream>
+///     #include <troupe/client.hpp>
+///     #include <troupe/named.hpp>
+///
+///     caf::behavior greeter() {
+///       return {[](const std::string& name) { return "hello, " + name; }};
+///     }
+///
+///     int main() {
+///       caf::actor_system_config config;
+///       config.load<caf::io::middleman>();
+///       caf::actor_system system{config};
+///       troupe::client::connections links{system};
+///       const auto zk = links.spawn("127.0.0.1:3181,127.0.0.1:3182,127.0.0.1:3183");
+///       troupe::named::registry names{system, zk, {.listen_host = "127.0.0.1"}};
+///       names.singleton("/greeter", [&](const troupe::named::leadership&) { return system.spawn(greeter); });
+///       caf::scoped_actor self{system};
+///       self->request(names.proxy("/greeter"), caf::infinite, std::string("world"))
+///           .receive([](const std::string& reply) { std::cout << reply << std::endl; },
+///                    [](const caf::error& e) { std::cerr << troupe::client::failure_of(e).what() << std::endl; });
+///     }
+///
+/// The guarantees are in actors/client/named/registry.hpp.
+
+#include "actors/client/caf_version.hpp"
+// The check above must come first.
+#include "actors/client/errors.hpp"
+#include "actors/client/named/registry.hpp"

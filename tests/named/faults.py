@@ -1,0 +1,129 @@
+"""Named actors while their processes and the nodes are killed and frozen: faults.py NAMED_TRIAL."""
+
+import collections
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+
+import harness
+from harness import wait_until
+
+TRIAL = sys.argv.pop(1)
+
+
+class Process:
+    def __init__(self, role, nodes, output):
+        self.output = output
+        with open(output, "w") as file:
+            self.child = subprocess.Popen([TRIAL, role, nodes], stdin=subprocess.PIPE, stdout=file, text=True)
+
+    def lines(self, *kinds):
+        with open(self.output) as file:
+            return [line.split() for line in file if line.endswith("\n") and line.split()[0] in kinds]
+
+    def term(self):
+        return max((int(line[1]) for line in self.lines("elected")), default=0)
+
+    def kill(self):
+        self.child.kill()
+        self.child.wait()
+        self.child.stdin.close()
+
+
+class Faults(harness.EnsembleTest):
+    processes = True
+    settings = {"peer-timeout": "2s"}
+
+    def start(self, role):
+        nodes = ",".join("%s:%d" % (host, port + 1000) for host, port in self.ensemble.addresses)
+        process = Process(role, nodes, os.path.join(tempfile.mkdtemp(dir=self.directory), role))
+        self.addCleanup(process.kill)
+        return process
+
+    def leader(self):
+        return max(self.servers, key=Process.term)
+
+    def wait_for_service(self):
+        """Each of the three proxies gets a reply to a request that is sent from now on."""
+        sent = len(self.customer.lines("sent"))
+        wait_until(lambda: len({int(id) % 3 for _, id in self.customer.lines("replied") if int(id) > sent}) == 3, "all proxies serve")
+
+    def kill_singleton(self):
+        self.leader().kill()
+        self.servers.append(self.start("server"))
+
+    def freeze_singleton(self):
+        frozen = self.leader()
+        term = frozen.term()
+        frozen.child.send_signal(signal.SIGSTOP)
+        wait_until(lambda: self.leader().term() > frozen.term(), "another process takes over")
+        self.wait_for_service()
+        print(term, file=frozen.child.stdin, flush=True)
+        frozen.child.send_signal(signal.SIGCONT)
+        wait_until(lambda: [line for line in frozen.lines("stale") if int(line[1]) == term], "the deposed singleton has written")
+
+    def kill_node(self):
+        node = self.ensemble.wait_for_leader()
+        self.ensemble.kill(node)
+        self.wait_for_service()
+        self.ensemble.restart(node)
+        self.ensemble.wait_for_all()
+
+    def freeze_node(self):
+        node = self.ensemble.wait_for_leader()
+        self.ensemble.pause(node)
+        self.wait_for_service()
+        self.ensemble.resume(node)
+        self.ensemble.wait_for_all()
+
+    def test_no_deposed_write_is_accepted_and_each_request_ends_once(self):
+        directory = tempfile.TemporaryDirectory(prefix="named-")
+        self.addCleanup(directory.cleanup)
+        self.directory = directory.name
+        self.client().create("/ledger")
+        self.servers = [self.start("server") for _ in range(3)]
+        self.customer = self.start("customer")
+        self.wait_for_service()
+        for _ in range(harness.repeats(1, soak=15)):
+            for fault in self.kill_singleton, self.freeze_singleton, self.kill_node, self.freeze_node:
+                fault()
+                self.wait_for_service()
+        for process in [self.customer] + [server for server in self.servers if server.child.poll() is None]:
+            process.child.stdin.close()
+            self.assertEqual(process.child.wait(timeout=120), 0)
+        self.check_requests()
+        self.check_ledger()
+
+    def check_requests(self):
+        ends = self.customer.lines("replied", "unknown", "undelivered")
+        self.assertEqual(sorted(int(id) for _, id in ends), [int(id) for _, id in self.customer.lines("sent")])
+        handled = collections.Counter()
+        for server in self.servers:
+            streams = collections.defaultdict(list)
+            for _, id, actor in server.lines("handled"):
+                handled[id] += 1
+                streams[actor, int(id) % 3].append(int(id))
+            for stream in streams.values():
+                self.assertEqual(stream, sorted(stream))
+        allowed = {"replied": (1,), "unknown": (0, 1), "undelivered": (0,)}
+        self.assertEqual([(end, id) for end, id in ends if handled[id] not in allowed[end]], [])
+        counts = collections.Counter(end for end, _ in ends)
+        print(dict(counts))
+        self.assertEqual(set(counts), set(allowed), "the faults did not cause each kind of end")
+
+    def check_ledger(self):
+        self.assertEqual({line[2] for server in self.servers for line in server.lines("stale")}, {"refused"})
+        client = self.client()
+        client.sync("/ledger")
+        reads = [client.get_async(os.path.join("/ledger", name)) for name in sorted(client.get_children("/ledger"))]
+        terms, ids = zip(*(map(int, read.get()[0].split()) for read in reads))
+        self.assertEqual(list(terms), sorted(terms), "a deposed singleton wrote after its successor")
+        self.assertGreaterEqual(len(set(terms)), 3)
+        self.assertEqual(len(ids), len(set(ids)))
+        self.assertLessEqual({int(id) for _, id in self.customer.lines("replied") if int(id) % 3 == 0}, set(ids))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,127 @@
+/// The processes of faults.py, which judges their lines: named_trial server|customer NODES. Both end with their standard input.
+
+#include <unistd.h>
+
+#include <caf/all.hpp>
+#include <caf/io/middleman.hpp>
+#include <iostream>
+#include <mutex>
+#include <troupe/client.hpp>
+#include <troupe/named.hpp>
+
+namespace {
+
+namespace client = troupe::client;
+namespace named = troupe::named;
+using namespace std::chrono_literals;
+
+/// One write, so that a killed process leaves whole lines.
+template <class... Words>
+void record(const Words&... words) {
+  std::ostringstream line;
+  ((line << words << ' '), ...);
+  const auto text = line.str() + "\n";
+  if (::write(STDOUT_FILENO, text.data(), text.size()) < 0) std::abort();
+}
+
+client::multi fenced_sale(const named::leadership& lead, int id) {
+  const auto data = std::to_string(lead.fencing) + " " + std::to_string(id);
+  return {{lead.fence, client::create{"/ledger/sale-", data, client::create_mode::persistent_sequential}}};
+}
+
+caf::behavior seller(caf::event_based_actor* self, const caf::actor& zk, const named::leadership& lead) {
+  return {[=](int id) {
+    record("handled", id, lead.fencing);
+    auto promise = self->make_response_promise();
+    client::perform(self, zk, 10s, fenced_sale(lead, id))
+        .then(
+            [=](const client::multi_result& result) mutable {
+              result.committed ? promise.deliver(id) : promise.deliver(caf::make_error(caf::sec::runtime_error));
+            },
+            [=](const client::failure& error) mutable { promise.deliver(client::make_error(error)); });
+    return promise;
+  }};
+}
+
+caf::behavior printer() {
+  return {[](int id) {
+    record("handled", id, "printer");
+    return id;
+  }};
+}
+
+/// For each fencing token in its input it writes with the fence of that term, as a singleton would that has not heard of its end.
+void serve(caf::actor_system& system, const caf::actor& zk) {
+  std::mutex mutex;
+  std::map<troupe::zxid_t, named::leadership> terms;
+  const auto member = system.spawn(printer);
+  named::registry names{system, zk, {.listen_host = "127.0.0.1"}};
+  names.singleton("/office", [&](const named::leadership& lead) {
+    const std::lock_guard lock(mutex);
+    terms[lead.fencing] = lead;
+    record("elected", lead.fencing);
+    return system.spawn(seller, zk, lead);
+  });
+  names.service("/printers", member);
+  caf::scoped_actor self{system};
+  for (troupe::zxid_t fencing = 0; std::cin >> fencing;) {
+    std::unique_lock lock(mutex);
+    const auto sale = fenced_sale(terms.at(fencing), 0);
+    lock.unlock();
+    for (bool is_answered = false; !is_answered;)
+      client::perform(self, zk, 30s, sale)
+          .receive(
+              [&](const client::multi_result& result) {
+                record("stale", fencing, result.committed ? "accepted" : "refused");
+                is_answered = true;
+              },
+              [](const client::failure&) {});
+  }
+  self->send_exit(member, caf::exit_reason::user_shutdown);
+}
+
+/// Sends a request every few milliseconds, without a timeout of its own. After close_atom it ends with its last open request.
+caf::behavior customer(caf::stateful_actor<int>* self, const std::vector<caf::actor>& proxies) {
+  self->state = 0;
+  self->send(self, caf::tick_atom::value);
+  return {[=](caf::tick_atom) {
+            const int id = ++self->state;
+            record("sent", id);
+            self->request(proxies[id % proxies.size()], caf::infinite, id)
+                .then([id](int echo) { record(echo == id ? "replied" : "confused", id); },
+                      [id](const caf::error& error) {
+                        record(named::may_have_been_delivered(error) ? "unknown" : "undelivered", id);
+                      });
+            self->delayed_send(self, 15ms, caf::tick_atom::value);
+          },
+          [=](caf::close_atom) {
+            self->set_default_handler(
+                [](caf::scheduled_actor*, caf::message_view&) -> caf::result<caf::message> { return caf::message{}; });
+            self->unbecome();
+          }};
+}
+
+void buy(caf::actor_system& system, const caf::actor& zk) {
+  named::registry names{system, zk};
+  const named::proxy_options in_turn{.buffer_timeout = 2s};
+  auto by_key = in_turn;
+  by_key.key = [](const caf::message& message) { return std::to_string(message.get_as<int>(0) % 7); };
+  const std::vector proxies{names.proxy("/office", in_turn), names.proxy("/printers", in_turn),
+                            names.proxy("/printers", by_key)};
+  const auto buyer = system.spawn(customer, proxies);
+  std::cin.ignore(std::numeric_limits<std::streamsize>::max());
+  caf::anon_send(buyer, caf::close_atom::value);
+  caf::scoped_actor(system)->wait_for(buyer);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (argc != 3) return 2;
+  caf::actor_system_config config;
+  config.load<caf::io::middleman>().set("scheduler.policy", caf::atom("sharing"));
+  caf::actor_system system{config};
+  client::connections links{system};
+  const auto zk = links.spawn({.nodes = {argv[2]}, .session_timeout = 4s, .log = nullptr});
+  std::string_view(argv[1]) == "server" ? serve(system, zk) : buy(system, zk);
+}
