@@ -72,7 +72,10 @@ std::string mark_in(const std::string& full, const std::string& name) {
 
 /// The introductions then decide which tree stays (cluster/zab/own_trees.hpp).
 bool is_single_that_lists(const options& o, node_id peer) {
-  return zab::lone_member(o.membership) != 0 && find_member(o.configured, peer) != nullptr;
+  // `configured` is the file at the start. The nodes that a reload has added are members already.
+  const bool is_listed =
+      find_member(o.configured, peer) != nullptr || (o.membership.from_file && find_member(o.members, peer) != nullptr);
+  return zab::lone_member(o.membership) != 0 && is_listed;
 }
 
 wire::Hello::Builder fill_hello(capnp::MallocMessageBuilder& message, const options& o, const std::string& mark,

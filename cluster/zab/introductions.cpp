@@ -68,17 +68,26 @@ std::optional<own_tree> introductions::tree_for(node_id peer) const {
   const auto has_no_vote_yet = [&](const member& one) { return !one.observer && !logged.votes(one.id); };
   const bool has_grown =
       logged.version != 0 && self_.last_write == 0 && std::ranges::any_of(self_.settings.file, has_no_vote_yet);
-  if (!has_grown && lone_member(logged) == 0 && !self_.has_unshared_history()) return std::nullopt;
-  return own_tree{logged.identity.id, has_grown,         self_.current_epoch,
-                  self_.log.last(),   *self_.last_write, self_.logged_epochs()};
+  if (has_grown || lone_member(logged) != 0 || self_.has_unshared_history())
+    return own_tree{logged.identity.id, has_grown,         self_.current_epoch,
+                    self_.log.last(),   *self_.last_write, self_.logged_epochs()};
+  if (!self_.at_origin() || self_.last_write == 0) return std::nullopt;
+  // Imported data is a checkpoint only. It has not run here, so it is described without an epoch.
+  return own_tree{.last = self_.log.last(), .last_write = *self_.last_write};
 }
 
-introductions::outcome introductions::on_notice_of_data(node_id from, const pong& notice, effects& fx) {
-  ran_alone_.set(from, notice.tree.has_value());
+introductions::outcome introductions::on_notice_of_data(node_id from, const pong& notice, std::int64_t now_ms,
+                                                        effects& fx) {
+  ran_alone_.set(from, notice.tree && notice.tree->ensemble_id != 0);
   if (self_.current_epoch == 0 && self_.log.last() == 0 &&
       !std::exchange(self_.saw_other_data_in, self_.current_epoch).has_value())
     fx.log.push_back("node " + std::to_string(from) + " has data, so this node does not bootstrap an ensemble");
   const auto ours = tree_for(from);
+  // A node that has only run standalone sends no introduction, so only this tells the operator why it stays out.
+  const bool ran_standalone = notice.tree && notice.tree->ensemble_id == 0 && notice.tree->current_epoch != 0;
+  if (!ours && ran_standalone && serves_written_tree() &&
+      notice.tree->last_write > last_common_zxid(self_.epochs, notice.tree->epochs))
+    note_refusal(from, outcome::forked, now_ms);
   if (!ours || !notice.tree) return outcome::nothing_new;
   const auto verdict = compare_trees(self_.id(), *ours, from, *notice.tree);
   if (verdict == tree_verdict::theirs_yields) return outcome::peer_yields;
@@ -94,6 +103,9 @@ introductions::outcome introductions::on_notice_of_data(node_id from, const pong
   }
   return outcome::nothing_new;
 }
+
+/// An unused ensemble must not advise a resync of the node that may have the real data.
+bool introductions::serves_written_tree() const { return self_.role != commit::role::looking && self_.last_write != 0; }
 
 void introductions::yield_tree(node_id from, effects& fx) const {
   fx.fatal = "this node has run alone up to zxid " + to_hex(self_.log.last()) +
@@ -158,7 +170,7 @@ introductions::outcome introductions::on_introduction(node_id from, const introd
     case outcome::foreign:
       warn_of_foreign(from, theirs.identity, now_ms, fx);
       // The handshake lets such a node pass, so only this tells the operator why it stays out.
-      if (self_.role != commit::role::looking && lists_single_node(self_.ensemble(), theirs))
+      if (serves_written_tree() && lists_single_node(self_.ensemble(), theirs))
         note_refusal(from, outcome::forked, now_ms);
       break;
     case outcome::peer_yields:
@@ -207,7 +219,8 @@ bool introductions::gives_way_to(node_id from, const membership& ensemble) const
   const auto& ours = self_.members.logged();
   if (!lists_single_node(ensemble, ours)) return false;
   if (self_.last_write == 0 && is_to_form_ensemble_with(from)) return true;
-  const bool has_only_followed = ours.find(self_.id()) == nullptr;
+  // A copy that is not a member may be the single node itself, under a new id.
+  const bool has_only_followed = ours.find(self_.id()) == nullptr && !self_.copied;
   return ours.is_provisional() &&
          (self_.last_write == 0 || has_only_followed || ours.identity.history().descends_from(ensemble.identity.id));
 }

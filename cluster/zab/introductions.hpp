@@ -53,7 +53,7 @@ class introductions {
   }
   outcome on_introduction(node_id from, const introduction&, std::int64_t now_ms, effects&);
   /// For the Pong of a peer that has data.
-  outcome on_notice_of_data(node_id from, const pong&, effects&);
+  outcome on_notice_of_data(node_id from, const pong&, std::int64_t now_ms, effects&);
   /// The node whose announcement the last introduction has shown to be a stray's. Its link must be dropped. 0: none.
   node_id take_exposed_stray() { return std::exchange(exposed_stray_, 0); }
 
@@ -68,6 +68,7 @@ class introductions {
   void note_refusal(node_id, outcome, std::int64_t now_ms);
   bool is_to_form_ensemble_with(node_id peer) const;
   std::optional<own_tree> tree_for(node_id peer) const;
+  bool serves_written_tree() const;
   bool gives_way_to(node_id from, const membership& ensemble) const;
   bool is_unused_copy(node_id from, const introduction&) const;
   void yield_tree(node_id from, effects&) const;
@@ -82,7 +83,7 @@ class introductions {
   peer_state& self_;
   zxid_t announced_ = 0;  ///< The last committed members record, as the peers and the disk know it.
   node_id exposed_stray_ = 0;
-  std::bitset<256> ran_alone_;  ///< the connected peers that have described a tree of their own
+  std::bitset<256> ran_alone_;  ///< the connected peers that have described an ensemble of their own
   std::bitset<256> rivals_;
   std::map<node_id, std::int64_t> warned_ms_;
   std::map<node_id, refusal> refused_;

@@ -36,6 +36,12 @@ node_id lone_member(const membership& list) {
 
 tree_verdict compare_trees(node_id self, const own_tree& ours, node_id peer, const own_tree& theirs) {
   if (ours.ensemble_id != 0 && ours.ensemble_id == theirs.ensemble_id) return tree_verdict::one_history;
+  // Nothing shows which writes an import shares with another tree, so it only makes a tree without any client write yield.
+  const auto is_import = [](const own_tree& tree) { return tree.ensemble_id == 0 && tree.current_epoch == 0; };
+  if (is_import(ours) || is_import(theirs)) {
+    if (ours.last_write == 0) return tree_verdict::ours_yields;
+    return theirs.last_write == 0 ? tree_verdict::theirs_yields : tree_verdict::one_history;
+  }
   const auto common = last_common_zxid(ours.epochs, theirs.epochs);
   const bool we_have_more = ours.last_write > common;
   const bool they_have_more = theirs.last_write > common;

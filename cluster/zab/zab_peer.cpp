@@ -83,8 +83,8 @@ struct zab_peer::impl {
     carry_out(outcome, from, fx);
   }
 
-  void on_notice_of_data(node_id from, const pong& notice, effects& fx) {
-    carry_out(introducing.on_notice_of_data(from, notice, fx), from, fx);
+  void on_notice_of_data(node_id from, const pong& notice, std::int64_t now_ms, effects& fx) {
+    carry_out(introducing.on_notice_of_data(from, notice, now_ms, fx), from, fx);
     if (introducing.rivals().any() && (leading || learning))
       self.end("node " + std::to_string(from) + " has another tree to which clients have written");
   }
@@ -189,7 +189,7 @@ void zab_peer::on_message(node_id from, message said, std::int64_t now_ms, effec
   if (!impl_->self.links.test(from)) return;
   if (impl_->has_yielded || impl_->introducing.rivals().test(from)) return;
   if (const auto* notice = std::get_if<pong>(&said.body); notice && said.epoch == 0 && notice->digest_zxid != 0) {
-    impl_->on_notice_of_data(from, *notice, fx);
+    impl_->on_notice_of_data(from, *notice, now_ms, fx);
     return impl_->settle(now_ms, fx);
   }
   if (const auto* introduced = std::get_if<introduction>(&said.body)) {

@@ -1,11 +1,15 @@
 """A package starts its service under the stock zoo.cfg before the real file arrives."""
 
+import shutil
+import signal
 import unittest
 
 import harness
+import zookeeper_files
 from lone_starts import LoneStartScenario
 from remedies import IS_TROUPE, follow_remedy, wait_until_healthy
 from scenario import DiskSnapshot
+from status_reads import wait_for_finding
 
 
 def write_data(client):
@@ -13,6 +17,11 @@ def write_data(client):
 
 
 class UnusedStarts(LoneStartScenario):
+    def grow_unused_machine(self, ensemble, unused, empty):
+        self.boot_listed_alone(ensemble, unused)
+        ensemble.start(unused, empty)
+        ensemble.wait_for(lambda: ensemble.mode(unused) == "leader" and ensemble.mode(empty) == "follower", "two nodes serve")
+
     def test_a_standalone_server_grows_by_a_machine_that_has_booted_more_often(self):
         ensemble = self.machines()
         self.boot_standalone(ensemble, 1, lambda client: client.create("/app/before", makepath=True))
@@ -32,10 +41,56 @@ class UnusedStarts(LoneStartScenario):
     def test_such_a_machine_has_grown_by_the_empty_one_before_the_standalone_server_restarts(self):
         ensemble = self.machines()
         self.boot_standalone(ensemble, 1, write_data)
-        self.boot_listed_alone(ensemble, 3)
-        ensemble.start(3, 2)
-        ensemble.wait_for(lambda: ensemble.mode(3) == "leader" and ensemble.mode(2) == "follower", "two nodes serve")
+        self.grow_unused_machine(ensemble, 3, 2)
         ensemble.start(1)
+        self.assert_survives(ensemble, 1)
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper has no reload")
+    def test_a_single_server_is_reloaded_after_such_a_machine_has_grown_by_the_empty_one(self):
+        ensemble = self.machines("standaloneEnabled=false\n")
+        ensemble.nodes = [1]
+        ensemble.reset_configuration()
+        ensemble.up()
+        self.create(ensemble, "/app/before")
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration()
+        self.grow_unused_machine(ensemble, 3, 2)
+        ensemble.signal(signal.SIGHUP, 1)
+        self.assert_survives(ensemble, 1)
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper has no import")
+    def test_such_a_machine_yields_to_an_import_that_has_never_been_started(self):
+        ensemble = self.machines()
+        source = ensemble.path(1, "zookeeper")
+        zookeeper_files.write_server(source, 0, [b"/app", b"/app/before"])
+        self.assertEqual(harness.run("import", f"--zookeeper={source}", f"--into={ensemble.data(1)}/troupe")[0], 0)
+        self.grow_unused_machine(ensemble, 3, 2)
+        ensemble.start(1)
+        self.assert_survives(ensemble, 1)
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids")
+    def test_a_single_server_that_comes_late_under_a_new_id_keeps_its_data(self):
+        ensemble = self.machines()
+        self.boot_listed_alone(ensemble, 1, write_data)
+        shutil.move(ensemble.data(1) / "troupe", ensemble.data(3))
+        self.grow_unused_machine(ensemble, 1, 2)
+        self.create(ensemble, "/smoke")
+        ensemble.start(3)
+        ensemble.server_log(3).wait_for("ensemble id mismatch")
+        self.assertFalse((ensemble.data(3) / "troupe/damaged").exists())
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids")
+    def test_status_names_a_smoke_tested_machine_that_comes_after_the_ensemble_has_formed(self):
+        ensemble = self.machines()
+        self.boot_listed_alone(ensemble, 1, write_data)
+        self.boot_standalone(ensemble, 3, lambda client: client.create("/smoke"))
+        ensemble.start(1, 2)
+        ensemble.wait_for(lambda: ensemble.mode(2) == "follower", "two nodes serve")
+        ensemble.start(3)
+        wait_for_finding("--server=" + ensemble.host(1), "history-forked", "has served alone", node=3)
+        ensemble.stop(3)
+        (ensemble.data(3) / "troupe/resync").touch()
+        ensemble.start(3)
         self.assert_survives(ensemble, 1)
 
     def test_a_seeded_machine_is_started_twice_while_the_standalone_server_takes_more_writes(self):
