@@ -54,7 +54,7 @@ enum class op : std::int32_t {
   call = 1'000,  ///< from here on Troupe's own, for the actor port only (client.capnp), unless something else is said
   subscribe = 1'001,
   unsubscribe = 1'002,
-  ask = 1'003,        ///< at both ports
+  ask = 1'003,
   hand_over = 1'004,  ///< at both ports: i32, the id of the node that is to lead
   create_session = -10,
   close_session = -11,

@@ -167,7 +167,7 @@ void request_router::on_request(connection& client, std::int32_t xid, zk::op op,
     if (is_confirmed_sync || is_linearizable_read(client, op, body)) return refuse_linearizable_read(client, xid, fx);
   }
   if (is_call(client, op, body)) return on_call(client, xid, op, body, fx);
-  if (op == zk::op::ask) {
+  if (op == zk::op::ask && on_actor_port(client.id)) {
     client.end_of_questions = client.queue.front_number() + client.queue.size() + 1;
     return to_.questions.ask(client, xid, body, fx);
   }

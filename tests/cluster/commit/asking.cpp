@@ -82,12 +82,12 @@ TEST_CASE_FIXTURE(asking_fixture, "what is no Ask is told so in its place, and n
   CHECK(r->error() == err::marshalling_error);
 }
 
-TEST_CASE_FIXTURE(asking_fixture, "a ZooKeeper client can ask too, as the shell does") {
+TEST_CASE_FIXTURE(asking_fixture, "a ZooKeeper client cannot ask") {
   client z(e);
   z.connect();
-  z.send(op::ask, ask_body("audit", ""));
-  CHECK_FALSE(z.ended());
-  CHECK(e.questions.size() == 1);
+  CHECK(z.call(op::ask, ask_body("audit", "")).error() == err::unimplemented);
+  CHECK(z.ended());
+  CHECK(e.questions.empty());
 }
 
 TEST_CASE_FIXTURE(asking_fixture, "an answer that nobody waits for any more is dropped") {
