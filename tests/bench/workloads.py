@@ -27,7 +27,7 @@ WORKLOADS = {
 }
 COLUMNS = {"time": "time s", "CPU": "CPU s", "memory": "peak MiB", "disk": "written MB", "connections": "connections lost",
            "link": "link busy %"}
-HEADER = ["workload", *COLUMNS.values(), "aims missed"]
+HEADER = ["workload", *COLUMNS.values()]
 # Troupe's figure as a share of ZooKeeper's, at most. Where the link is the limit, equal servers differ by a few percent.
 AIMS = {"time": 1.05, "CPU": 0.25, "memory": 0.5, "disk": 1.05, "connections": 0}
 
@@ -63,10 +63,10 @@ def missed_aims(ours, theirs):
     return [key for key, share in AIMS.items() if theirs.get(key) is not None and ours[key] > share * theirs[key]]
 
 
-def cells(name, runs, beside_zookeeper=True):
+def cells(name, runs):
     disturbed = any(run and run["others"] > tables.BUSY for run in runs)
     figures = [" / ".join(tables.text_of(run[key]) if run else "failed" for run in runs) for key in COLUMNS]
-    return [name + " (disturbed)" * disturbed, *figures, ", ".join(missed_aims(*runs)) if beside_zookeeper else ""]
+    return [name + " (disturbed)" * disturbed, *figures]
 
 
 def written(text, row, setup):
@@ -107,14 +107,15 @@ def main(words):
         tables.contents(tables.PAGE.read_text(), "workloads")  # fails before the measurement if the table has no place
     workload_runs.prepare(kinds, how)
     print("Measuring %s on %s.\n" % (" / ".join(kind.name for kind in kinds), servers.this_cpu()))
-    show([*HEADER[:-1], "generator CPU s", HEADER[-1]])
+    show([*HEADER, "generator CPU s", "aims missed"])
     failed = []
     with servers.Machine(1, with_zookeeper=False):
         for name in how.workloads:
             turns = [[attempt(kind, name, how) for kind in kinds] for _ in range(how.runs)]
             runs = [median_run(list(side)) for side in zip(*turns)]
-            row = cells(name, runs, beside_zookeeper=not (how.only or how.against))
-            show([*row[:-1], " / ".join(tables.text_of(run and run["generator"]) for run in runs), row[-1]])
+            row = cells(name, runs)
+            missed = [] if how.only or how.against else missed_aims(*runs)
+            show([*row, " / ".join(tables.text_of(run and run["generator"]) for run in runs), ", ".join(missed)])
             if how.write:
                 tables.PAGE.write_text(written(tables.PAGE.read_text(), row, servers.this_setup(with_zookeeper=True)))
             if None in runs:

@@ -128,14 +128,16 @@ class Turns(unittest.TestCase):
 
 
 class Workloads(unittest.TestCase):
-    def test_the_table_shows_missed_aims_and_failed_runs_and_keeps_other_rows(self):
+    def test_missed_aims_are_found_and_the_table_shows_failed_runs_and_keeps_other_rows(self):
         ours = {"time": 2, "CPU": 3, "memory": 100, "disk": 50, "connections": 1, "link": 90, "others": 0}
         theirs = {**ours, "CPU": 10, "memory": 200, "connections": 0}
         text = workloads.written(README.replace("alone", "workloads"), workloads.cells("yarn", [ours, theirs]), CPU)
         solr = workloads.cells("solr", [None, {**theirs, "others": 0.5}])
         both = workloads.written(text, solr, CPU)
         self.assertIn("| solr (disturbed) | failed / 2 |", both)
-        self.assertIn("| all |\n| yarn | 2 / 2 | 3 / 10 | 100 / 200 | 50 / 50 | 1 / 0 | 90 / 90 | CPU, connections |\n", both)
+        self.assertIn("| failed / 90 |\n| yarn | 2 / 2 | 3 / 10 | 100 / 200 | 50 / 50 | 1 / 0 | 90 / 90 |\n", both)
+        self.assertEqual(workloads.missed_aims(ours, theirs), ["CPU", "connections"])
+        self.assertEqual(workloads.missed_aims(None, theirs), ["all"])
         self.assertNotIn("yarn", workloads.written(text, solr, "another CPU"))
 
     def test_the_median_hides_neither_a_failed_run_nor_a_lost_connection(self):
