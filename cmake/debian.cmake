@@ -9,7 +9,8 @@ install(DIRECTORY ${CMAKE_SOURCE_DIR}/packaging/container/ DESTINATION share/tro
         FILES_MATCHING PATTERN *.sh PATTERN *.tsv PATTERN compose EXCLUDE)
 # The pages that messages name, and what they lead to.
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/monitoring DESTINATION share/doc/troupe ${service_files})
-install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/troupe ${service_files})
+install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md
+        DESTINATION share/doc/troupe ${service_files})
 # The notices of the JavaScript libraries in the executable.
 install(FILES ${CMAKE_BINARY_DIR}/actors/console-licenses.txt DESTINATION share/doc/troupe COMPONENT troupe)
 

@@ -1,4 +1,4 @@
-# How a folder of sources becomes a target. docs/testing.md explains the choices.
+# How a folder of sources becomes a target. CONTRIBUTING.md explains the choices.
 
 # For libraries that may become a part of shared ones: of plug-ins, of extensions of Python. By options and not by CMake's property,
 # which is another one for executables, so that these could not share a library's precompiled headers.

@@ -44,7 +44,7 @@ def add_documents(bundle: Path, native_executable: Path) -> None:
     documents = bundle / "share/doc/troupe"
     for name in "docs", "monitoring":
         shutil.copytree(SOURCE / name, documents / name)
-    for name in "README.md", "CHANGELOG.md", "packaging/node.conf", "packaging/troupe.service":
+    for name in "README.md", "CHANGELOG.md", "SECURITY.md", "packaging/node.conf", "packaging/troupe.service":
         shutil.copy(SOURCE / name, documents)
     output(native_executable, f"--write-manual={bundle}/share")
 

@@ -16,6 +16,9 @@ BLOCK = re.compile(r"^```.*?^```|^    [^\n]*$", re.M | re.S)
 QUOTE = re.compile(r"(?:^<!-- quoted from (\S+) -->\n)?^```cpp\n(.*?)^```", re.M | re.S)
 # What a document may name though it is not in the tree: generated, installed, or made by whoever reads.
 FOREIGN = ("caf/scheduled_actor.hpp", "report.cpp", "settings.cpp", "failover_test.cpp", "append.cpp")
+# The documents that the packages install (cmake/debian.cmake), and the pages of docs/ whose readers have the sources.
+INSTALLED = ("docs/", "monitoring/", "README.md", "CHANGELOG.md", "SECURITY.md")
+FOR_DEVELOPERS = ("actors.md", "architecture.md", "testing.md")
 
 
 def files_of(root):
@@ -43,6 +46,9 @@ def broken_links(root, page, text):
             yield f"{page}: the link to {link} leads nowhere"
         elif anchor and anchor not in anchors(target.read_text()):
             yield f"{page}: {path or 'the page'} has no heading for #{anchor}"
+        elif page.match("docs/*") and page.name not in FOR_DEVELOPERS:
+            if not os.path.relpath(target, root).startswith(INSTALLED):
+                yield f"{page}: no package installs {path}; state the fact in place"
 
 
 def missing_files(place, text, files, by_name):
