@@ -43,6 +43,24 @@ class Tools(harness.EnsembleTest):
         self.assertIn("no actor 'nobody'", missing.stderr)
         self.assertNotIn("may have acted", missing.stderr)
 
+    def test_the_shell_finds_the_actor_port_or_says_what_to_give(self):
+        def ask(*options):
+            return subprocess.run([harness.EXECUTABLE, "cli", "ask", "it", "pid", *options], capture_output=True, text=True, timeout=90)
+
+        host, port = self.ensemble.addresses[0]
+        server = "--server=%s:%d" % (host, port)
+        configuration = "--config-file=%s" % self.ensemble.path(1, "node.conf")
+        pid = "%d\n" % self.ensemble.pid(1)
+        self.assertEqual(ask(configuration).stdout, pid)
+        self.assertEqual(ask(server, "-s", "%s:%d" % (host, port + 1000)).stdout, pid)
+        self.assertIn("ask -s HOST:PORT", ask(server).stderr)
+        self.assertRegex(ask("-s", "%s:%d" % (host, port)).stderr, "(?s)is a client-port.*was not sent")
+        self.assertIn("secure-actor-port, which is disabled", ask(configuration, "--tls-ca=ca.pem").stderr)
+        self.assertIn("ask -s HOST:PORT", self.troupe("cli", "connect %s:%d; ask it pid" % (host, port + 1)).stderr)
+
+    def test_the_actor_sees_the_identities_of_the_shell(self):
+        self.assertIn("digest:bob:", self.troupe("cli", "addauth digest bob:secret; ask it who").stdout)
+
 
 if __name__ == "__main__":
     harness.main()

@@ -26,6 +26,7 @@ extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
       client::perform(self, zk, std::chrono::seconds(30), report).then([](const client::created&) {});
       return {[](const asked& question) -> caf::result<answered> {
         if (question.bytes == "pid") return answered{std::to_string(::getpid())};
+        if (question.bytes == "who") return answered{question.who->back().scheme + ":" + question.who->back().name};
         if (question.bytes == "refuse") return client::make_error(static_cast<std::int32_t>(zk::err::node_exists));
         if (question.bytes == "abort") std::abort();
         if (question.bytes == "exit") std::exit(1);

@@ -76,7 +76,7 @@ ALLOWED = {
     "simulator/disk": "persistence/*",
     "simulator": "cluster/* persistence/* actors/* simulator/disk simulator/history",
 
-    "tools/shell": "cluster/tree actors/zkclient",
+    "tools/shell": "cluster/tree actors/io actors/zkclient actors/client/core",
     "tools/migration": "actors/operations/migration cluster/* persistence/directory persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
     "tools/simulate": "simulator/*",
     "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",

@@ -14,8 +14,9 @@ constexpr std::array table{
     command{"addWatch", "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE",
             "m:", 1, "Adds a persistent watch on a znode, by default including its descendants.", add_watch},
     command{"addauth", "scheme auth", "", 1, "Adds an identity, such as: addauth digest USER:PASSWORD", add_auth},
-    command{"ask", "[-b] [-f file] actor [message]", "b f:", 1,
-            "Sends a message to a custom actor, and prints its answer. -b: in base64; -f: the message is in a file.", ask},
+    command{"ask", "[-b] [-f file] [-s host:port] actor [message]", "b f: s:", 1,
+            "Sends a message to a custom actor, and prints its answer. -b: in base64; -f: the message is in a file; "
+"-s: the actor port.", ask},
     command{"close", "", "", 0, "Closes the session; connect starts a new session.", close},
     command{"config", "[-c] [-w] [-s]", "c w s", 0, "Prints the membership of the ensemble. -c: as a connect string.", config},
     command{"connect", "host:port", "", 0, "Starts a session with these servers.", connect},

@@ -64,6 +64,7 @@ class session {
   std::string state() const;  ///< CONNECTED, CONNECTEDREADONLY, CONNECTING or CLOSED
   bool closed() const { return closed_; }
   const std::string& servers() const { return options_.servers; }
+  const session_options& options() const { return options_; }  ///< with the identities of `add_identity`
 
   using request = std::function<void(jute::writer&)>;
   /// One request, and the body of its answer. Throws refusal for `path`; connection_lost, if it could not be asked again.

@@ -22,6 +22,8 @@ struct shell_options {
   bool terminal = false;       ///< somebody reads, and answers questions
   /// Shows a progress bar for as long as its result exists. Empty if nobody would see it.
   std::function<persistence::progress(const std::string& what)> show_progress;
+  /// Returns the actor ports of the configured nodes, or "" if they are disabled. Empty if the shell has no configuration.
+  std::function<std::string()> actor_ports;
 };
 
 class shell {

@@ -7,10 +7,13 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/client_login.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
+#include "tools/commands/common/network_access.hpp"
 #include "tools/commands/common/progress_bar.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/interruption.hpp"
 #include "tools/shell/line_editor.hpp"
@@ -23,6 +26,26 @@ namespace {
 /// Without its dashes. Empty if the word is not an option.
 std::string option_text(const std::string& word) {
   return word.starts_with('-') ? word.substr(word.starts_with("--") ? 2 : 1) : "";
+}
+
+void add_actor_port(const node_config& config, bool uses_tls, std::string& servers) {
+  const auto port = uses_tls ? config.secure_actor_port : config.actor_port;
+  if (port == 0) return;
+  const auto local = on_this_machine({config.actor_address, port});
+  // Certificates usually name the machine, and not loopback.
+  if (const auto name = port_of(config).other_name; uses_tls && !name.empty() && name != local.host)
+    append_item(servers, ",", endpoint{name, port}.text());
+  append_item(servers, ",", local.text());
+}
+
+std::string actor_ports_of(const ensemble_options& named, bool uses_tls) {
+  std::string servers;
+  if (named.directory.empty()) {
+    add_actor_port(config_of(named.node), uses_tls, servers);
+  } else {
+    for (const auto& node : read_ensemble(named.directory)) add_actor_port(node.config, uses_tls, servers);
+  }
+  return servers;
 }
 
 /// Separates the options of `troupe cli` from the command, which begins at the first word without a minus.
@@ -72,6 +95,10 @@ class command_line_options {
     shell.session.identities = connection.identities;
     shell.session.sasl = connection.sasl;
     shell.session.tls = connection.tls;
+    if (!ensemble_.servers.empty()) return;
+    shell.actor_ports = [named = ensemble_, uses_tls = !connection.tls.authorities.empty()] {
+      return actor_ports_of(named, uses_tls);
+    };
   }
 
   void read_java_files() {
