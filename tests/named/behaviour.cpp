@@ -10,6 +10,7 @@
 #include <troupe/testing.hpp>
 
 #include "base/unique_fd.hpp"
+#include "schema/endpoint.hpp"
 
 namespace {
 
@@ -203,6 +204,53 @@ TEST_CASE("messages keep their order and their sender, and a proxy ends with its
   user.self->monitor(proxy);
   proxy = nullptr;
   user.next<caf::down_msg>();
+}
+
+TEST_CASE("a member of a service ends with its registry, unless it was withdrawn") {
+  process server;
+  process user;
+  auto member = server.system.spawn(named_echo, "m");
+  server.names->service("/ending", member);
+  const auto kept = server.spawn_member("kept");
+  REQUIRE(static_cast<bool>(server.ask<client::done>(server.names->service("/kept", kept), recipes::stop{})));
+  user.wait_for_reply(user.names->proxy("/ending"), "m");
+  server.self->monitor(member);
+  member = nullptr;
+  server.names.reset();
+  server.next<caf::down_msg>();
+  CHECK(*server.ask<std::string>(kept, std::string()) == "kept");
+}
+
+TEST_CASE("void results and delegated replies reach the caller, also after its session has expired") {
+  using front = caf::typed_actor<caf::reacts_to<caf::put_atom>, caf::replies_to<int>::with<int>>;
+  process server;
+  process user;
+  server.names->service("/back", server.system.spawn(double_it));
+  const auto back = user.names->proxy<doubler>("/back");
+  const auto proxy = user.names->proxy<front>("/front");
+  CHECK(*caf::make_function_view(back)(1) == 2);
+  node().expire_session(*user.ask<client::session_event>(user.zk, client::watch_session{}));
+  server.names->singleton("/front", [&](const named::leadership&) {
+    return server.system.spawn(
+        [to = server.names->proxy<doubler>("/back")](front::pointer self) -> front::behavior_type {
+          return {[](caf::put_atom) {}, [=](int number) { return self->delegate(to, number); }};
+        });
+  });
+  CHECK(static_cast<bool>(caf::make_function_view(proxy)(caf::put_atom::value)));
+  CHECK(*caf::make_function_view(proxy)(21) == 42);
+}
+
+TEST_CASE("a proxy reaches a new process at the port of an old one") {
+  process user;
+  const auto proxy = user.names->proxy("/restarted");
+  std::uint16_t port = 0;
+  for (const std::string name : {"first", "second"}) {
+    process server;
+    named::registry names{server.system, server.zk, {.listen_host = "127.0.0.1", .listen_port = port}};
+    port = parse_endpoint(names.address()).value_or(endpoint{}).port;
+    names.service("/restarted", server.spawn_member(name));
+    user.wait_for_reply(proxy, name);
+  }
 }
 
 TEST_CASE("arguments that cannot work are refused with a remedy") {

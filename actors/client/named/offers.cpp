@@ -122,8 +122,20 @@ class service_actor final : public offer_actor {
       : offer_actor(config, std::move(client), std::move(offered)),
         state_(*this, offer_.path, to_text(offer_.entry), [this](std::int32_t code) { log_refusal(code); }) {
     actor_ = std::move(member);
+    set_exit_handler([this](caf::exit_msg& exit) {
+      if (!exit.reason) return;
+      if (actor_) member_to_stop_ = actor_;
+      stop_now();
+    });
   }
   const char* name() const override { return "troupe service"; }
+
+  /// CAF keeps an actor alive once another process has got its handle, and the actor system would wait for it forever.
+  void on_exit() override {
+    if (const auto member = std::exchange(member_to_stop_, nullptr))
+      caf::anon_send_exit(member, caf::exit_reason::user_shutdown);
+    offer_actor::on_exit();
+  }
 
  private:
   void begin() override {
@@ -138,6 +150,7 @@ class service_actor final : public offer_actor {
   }
 
   service_state state_;
+  caf::actor member_to_stop_;
 };
 
 }  // namespace

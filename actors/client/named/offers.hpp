@@ -2,7 +2,7 @@
 /// The actors that keep a singleton's candidacy or a service's registration.
 ///
 /// Owns    the znode, the row in the actor table, and a singleton's actor
-/// Takes   recipes::stop or an exit message; the end of the offered actor
+/// Takes   recipes::stop or an exit message; the end of the offered actor. An exit message also stops the member of a service
 /// Exits   after either message, with its client, and with the member of a service
 
 #include "actors/client/named/reception.hpp"

@@ -20,8 +20,8 @@ class registry {
  public:
   /// `client` is a client actor, which must outlive the registry. Throws std::runtime_error if the port cannot be opened.
   registry(caf::actor_system&, caf::actor client, registry_options = {});
-  /// Stops the singletons, withdraws the services and ends the proxies. It blocks until the znodes are gone, so that other processes
-  /// take over at once, but for at most two seconds more than `time_to_stop`.
+  /// Stops the singletons, the registered members of services, and the proxies. It blocks until the znodes are gone, so that other
+  /// processes take over at once, but for at most two seconds more than `time_to_stop`.
   ~registry();
   registry(const registry&) = delete;
   registry& operator=(const registry&) = delete;
@@ -41,7 +41,9 @@ class registry {
                            });
   }
 
-  /// Registers an actor under `path` until it ends, also across new sessions. Returns an actor as `singleton` does.
+  /// Registers an actor under `path` until it ends, also across new sessions.
+  ///
+  /// Returns an actor that withdraws the member when it gets `recipes::stop`. After an exit message it also stops the member.
   template <class Handle>
   caf::actor service(std::string path, const Handle& member) {
     return offer_service(std::move(path), system_.message_types<Handle>(), caf::actor_cast<caf::actor>(member));

@@ -211,7 +211,7 @@ bool router::try_to_settle(std::int64_t now_ms, const waiting& message, router_e
 std::string router::why_undelivered(const waiting& message) const {
   const auto within = " within " + std::to_string(settings_.buffer_ms) + " ms (buffer_timeout)";
   if (!has_view_) return "the ensemble did not answer" + within;
-  if (targets_.empty()) return "no actor was registered" + within;
+  if (targets_.empty()) return "no actor was registered" + within + ", or this client may not read its znode";
   const auto& wanted = message.key ? *owner_of(*message.key) : targets_.front();
   const auto detail = wanted.last_error.empty() ? wanted.where.address.text() + " has not answered" : wanted.last_error;
   return "no actor was reached" + within + ": " + detail;
