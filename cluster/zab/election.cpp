@@ -197,7 +197,10 @@ struct election::impl {
     for (auto& member : settings.ensemble.members) {
       auto& said = heard[member.id];
       if (!said || said->leader != leader) continue;
-      if (of_this_round && said->round != round) continue;
+      // A node that has elected us waits for us, and joins no later round. If its vote lapsed, two such nodes could give up and
+      // vote again in turn for ever, and never be a quorum together.
+      const bool waits_for_us = leader == self() && said->state == state_t::following;
+      if (of_this_round && said->round != round && !waits_for_us) continue;
       ids.push_back(member.id);
     }
     return ids;

@@ -96,6 +96,19 @@ TEST_CASE("a later round is joined, an older one answered") {
   CHECK(v.said().round == 7);
 }
 
+TEST_CASE(
+    "a voter that elected this node in an earlier round still counts, but one that elected another node does not") {
+  voter v(3, {{1}, {2}, {3}, {4}, {5}});
+  for (const node_id peer : {node_id{1}, node_id{2}, node_id{4}}) v.link(peer);
+  node_id candidate = 3;
+  SUBCASE("this node") {}
+  SUBCASE("another node") { candidate = 4; }
+  v.hear(4, {state_t::looking, candidate, 5, 1, 7});
+  v.hear(2, {state_t::following, candidate, 5, 1, 5});
+  v.tick(50);
+  CHECK(v.fx.decided.has_value() == (candidate == 3));
+}
+
 TEST_CASE("one without a vote is no candidate, whatever others say") {
   voter v(3, {{1}, {2}, {3, true}});
   v.link(1);
