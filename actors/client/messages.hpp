@@ -52,101 +52,55 @@ struct subscribe {
 
 }  // namespace troupe::client
 
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::create)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::created)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::set_data)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::set_acl)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::changed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::remove)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::done)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::check)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::multi)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::multi_result)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::get_data)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::data)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::exists)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::existing)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::get_children)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::children)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::get_acl)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::acl_of)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::count_descendants)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::descendants)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::get_ephemerals)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::ephemerals)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::multi_read)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::multi_read_result)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::who_am_i)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::identities)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::sync)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::add_auth)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::close)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::session_event)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::watch_session)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::subscribe)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::subscribed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::unsubscribe)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::changes)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::state)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::subscription_ended)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::call)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::ask)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::batch)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::batch_result)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::cancel)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::cancelled)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::upsert)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::ensure_path)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::client::update)
+
 namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::client::create> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::created> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::set_data> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::set_acl> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::changed> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::remove> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::done> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::check> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::multi> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::multi_result> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::get_data> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::data> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::exists> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::existing> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::get_children> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::children> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::get_acl> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::acl_of> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::count_descendants> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::descendants> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::get_ephemerals> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::ephemerals> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::multi_read> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::multi_read_result> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::who_am_i> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::identities> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::sync> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::add_auth> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::close> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::session_event> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::watch_session> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::subscribe> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::subscribed> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::unsubscribe> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::changes> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::state> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::subscription_ended> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::call> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::ask> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::reply> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::batch> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::batch_result> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::cancel> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::cancelled> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::upsert> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::ensure_path> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::client::update> : std::true_type {};
 template <class R>
 struct allowed_unsafe_message_type<troupe::client::limited<R>> : std::true_type {};
 template <class R>

@@ -107,13 +107,7 @@ using node_actor_factory = std::function<node_actor(caf::actor_system&, const no
 
 }  // namespace troupe
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::feed::next> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::feed::batch> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::asked> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::answered> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::feed::next)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::feed::batch)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::asked)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::answered)

@@ -87,7 +87,4 @@ struct tick {
 
 }  // namespace troupe
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::envelope> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::envelope)

@@ -33,9 +33,5 @@ caf::actor spawn_barrier(caf::actor_system&, const caf::actor& client, barrier_o
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::enter> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::depart> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::enter)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::depart)

@@ -39,15 +39,8 @@ caf::actor spawn_cache(caf::actor_system&, const caf::actor& client, cache_optio
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::cache_changed> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::ask_entry> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::entry> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::ask_snapshot> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::snapshot> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::cache_changed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::ask_entry)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::entry)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::ask_snapshot)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::snapshot)

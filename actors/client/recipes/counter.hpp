@@ -37,11 +37,6 @@ caf::actor spawn_counter(caf::actor_system&, const caf::actor& client, counter_o
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::add> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::ask_count> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::count> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::add)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::ask_count)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::count)

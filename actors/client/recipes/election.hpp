@@ -64,17 +64,9 @@ caf::actor spawn_election_observer(caf::actor_system&, const caf::actor& client,
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::elected> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::resigned> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::not_eligible> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::step_down> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::ask_leader> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::leader> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::elected)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::resigned)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::not_eligible)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::step_down)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::ask_leader)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::leader)

@@ -45,17 +45,9 @@ caf::actor spawn_lock(caf::actor_system&, const caf::actor& client, lock_options
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::acquire> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::lock_held> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::release> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::lock_lost> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::try_acquire> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::lock_attempt> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::acquire)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::lock_held)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::release)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::lock_lost)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::try_acquire)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::lock_attempt)

@@ -43,15 +43,8 @@ caf::actor spawn_membership(caf::actor_system&, const caf::actor& client, member
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::member_list> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::join_group> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::joined> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::leave_group> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::ask_members> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::member_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::join_group)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::joined)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::leave_group)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::ask_members)

@@ -41,11 +41,6 @@ caf::actor spawn_queue(caf::actor_system&, const caf::actor& client, queue_optio
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::queue_item> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::put> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::take> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::queue_item)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::put)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::take)

@@ -88,9 +88,5 @@ std::int32_t code_in(const caf::error&);
 
 }  // namespace troupe::recipes
 
-namespace caf {
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::stop> : std::true_type {};
-template <>
-struct allowed_unsafe_message_type<troupe::recipes::timer_passed> : std::true_type {};
-}  // namespace caf
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::stop)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::recipes::timer_passed)
