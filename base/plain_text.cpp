@@ -6,6 +6,7 @@
 #include <cctype>
 #include <vector>
 
+#include "base/printable.hpp"
 #include "base/text.hpp"
 
 namespace troupe {
@@ -48,8 +49,6 @@ std::string with_plain_line_ends(std::string_view text) {
   }
   return result;
 }
-
-bool is_utf8(std::string_view text) { return !kj::encodeUtf16(kj::arrayPtr(text.data(), text.size())).hadErrors; }
 
 /// The end of the quoted text that begins at `at`, behind its closing quote.
 std::size_t end_of_quoted(std::string_view line, std::size_t at) {
@@ -109,6 +108,15 @@ std::string plain_text(std::string_view bytes) {
   constexpr std::string_view mark = "\xef\xbb\xbf";
   if (text.starts_with(mark)) text.erase(0, mark.size());
   return with_plain_line_ends(text);
+}
+
+bool is_utf8(std::string_view text) {
+  while (!text.empty()) {
+    const auto length = utf8_length(text);
+    if (length == 0) return false;
+    text.remove_prefix(length);
+  }
+  return true;
 }
 
 std::optional<std::string> foreign_encoding(std::string_view text) {

@@ -11,6 +11,8 @@ namespace troupe {
 /// Takes away a byte-order mark, turns UTF-16 into UTF-8, and ends every line with '\n' alone (or with nothing, the last one).
 std::string plain_text(std::string_view bytes);
 
+bool is_utf8(std::string_view text);
+
 /// Where text is neither ASCII nor UTF-8, and what it probably is instead: "3: ...", to stand behind the name of the file. What was
 /// saved in a code page of Windows would become a name that nobody has typed.
 std::optional<std::string> foreign_encoding(std::string_view text);

@@ -2,22 +2,9 @@
 
 #include <spdlog/fmt/fmt.h>
 
-#include <cctype>
+#include "base/percent_encoding.hpp"
 
 namespace troupe::http {
-namespace {
-
-std::string percent_encoded(std::string_view text, std::string_view kept = "-._/") {
-  std::string result;
-  for (const char letter : text) {
-    const auto byte = static_cast<unsigned char>(letter);
-    const bool is_kept = std::isalnum(byte) != 0 || kept.find(letter) != std::string_view::npos;
-    result += is_kept ? std::string(1, letter) : fmt::format("%{:02X}", byte);
-  }
-  return result;
-}
-
-}  // namespace
 
 std::optional<response> command_redirect(const node_config& config, const request& asked) {
   const std::string prefix = "/commands";
@@ -28,11 +15,11 @@ std::optional<response> command_redirect(const node_config& config, const reques
   auto host = asked.header("host");
   if (!host.ends_with(']')) host = host.substr(0, host.rfind(':'));
   if (host.empty()) return std::nullopt;
-  auto location = fmt::format("http://{}:{}{}", percent_encoded(host, "-._[:]"), config.http_port,
-                              percent_encoded(config.http_commands_path + asked.path.substr(prefix.size())));
+  auto location = fmt::format("http://{}:{}{}", percent_encoded(host, "[:]"), config.http_port,
+                              percent_encoded(config.http_commands_path + asked.path.substr(prefix.size()), "/"));
   char separator = '?';
   for (const auto& [name, value] : asked.parameters) {
-    location += separator + percent_encoded(name) + '=' + percent_encoded(value);
+    location += separator + percent_encoded(name, "/") + '=' + percent_encoded(value, "/");
     separator = '&';
   }
   auto answer = error_response(307, "the admin commands are at " + location);

@@ -22,6 +22,8 @@ class new_file {
   void write(std::string_view);
   void finish();
   std::size_t size() const { return size_; }
+  /// For changing the mode, which is 0600, or the owner before the file gets its name.
+  int descriptor() const { return fd_.get(); }
 
  private:
   std::filesystem::path name_, temporary_;

@@ -5,23 +5,13 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "base/plain_text.hpp"
+
 namespace troupe::history {
 
 namespace {
 
 using nlohmann::json;
-
-bool is_utf8(const std::string& s) {
-  for (std::size_t i = 0; i < s.size();) {
-    auto lead = static_cast<unsigned char>(s[i++]);
-    auto more = lead < 0x80 ? 0 : lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : lead >= 0xc2 ? 1 : -1;
-    // Longest forms and surrogates are no business of people either: they go as hexadecimal.
-    if (more < 0 || lead > 0xf3 || (more == 3 && lead == 0xf0) || lead == 0xe0 || lead == 0xed) return false;
-    for (; more; --more)
-      if (i == s.size() || (s[i++] & 0xc0) != 0x80) return false;
-  }
-  return true;
-}
 
 void put_bytes(json& j, const std::string& name, const std::string& s) {
   if (s.empty()) return;

@@ -4,6 +4,8 @@
 
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/percent_encoding.hpp"
+#include "base/plain_text.hpp"
 
 using namespace troupe;
 
@@ -44,4 +46,15 @@ TEST_CASE("white space around base64 adds no bytes, and malformed base64 is reje
   CHECK(from_base64(" Zg==\n") == "f");
   for (const char* text : {"no base64!", "Zg", "Zg=", "Z===", "====", "Zg==Zg==", "Z=g=", "Zm\n9vYg="})
     CHECK_FALSE(from_base64(text));
+}
+
+TEST_CASE("overlong forms and surrogates are not UTF-8") {
+  CHECK_FALSE(is_utf8("\xC0\xAF"));
+  CHECK_FALSE(is_utf8("\xED\xA0\x80"));
+  CHECK(is_utf8("\xF0\x9F\x8C\x8D"));
+}
+
+TEST_CASE("percent-encoding keeps only unreserved characters and those that the caller names") {
+  CHECK(percent_encoded("a-._~/ *\xC3\xA4") == "a-._~%2F%20%2A%C3%A4");
+  CHECK(percent_encoded("/a b/", "/") == "/a%20b/");
 }

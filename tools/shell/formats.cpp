@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "base/hex.hpp"
+#include "base/plain_text.hpp"
 #include "base/printable.hpp"
 #include "schema/zookeeper_records.hpp"
 
@@ -91,15 +92,6 @@ std::string hex_dump(std::string_view data) {
     text += std::string(3 * (16 - row.size()), ' ') + " |" + characters + std::string(16 - row.size(), ' ') + "|\n";
   }
   return text + frame;
-}
-
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const auto length = utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
 }
 
 bool is_text(std::string_view text) {

@@ -23,7 +23,6 @@ zk::acl_list parse_acl(const std::string& text, std::vector<std::string>& compla
 /// 16 bytes a line, as hexadecimal numbers and as text, in a frame.
 std::string hex_dump(std::string_view);
 
-bool is_utf8(std::string_view);
 /// UTF-8 without control characters other than tabs and line ends: it may be written to a terminal.
 bool is_text(std::string_view);
 

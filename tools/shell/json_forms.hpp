@@ -6,6 +6,7 @@
 
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/plain_text.hpp"
 #include "schema/zookeeper.hpp"
 #include "schema/zookeeper_records.hpp"
 #include "tools/shell/formats.hpp"

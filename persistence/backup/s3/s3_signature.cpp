@@ -6,28 +6,13 @@
 #include <sstream>
 
 #include "base/clock.hpp"
+#include "base/percent_encoding.hpp"
 #include "base/text.hpp"
 #include "persistence/backup/repository/sha256.hpp"
 
 namespace troupe::backup {
 
 namespace {
-
-/// As SigV4 prescribes: upper-case digits, and only the unreserved characters stay.
-std::string s3_url_encoded(std::string_view text, bool keep_slashes) {
-  constexpr std::string_view unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    if (unreserved.find(c) != std::string_view::npos || (c == '/' && keep_slashes)) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += {'%', digits[byte / 16U], digits[byte % 16U]};
-  }
-  return out;
-}
 
 std::string hmac_sha256(std::string_view key, std::string_view text) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
@@ -77,12 +62,12 @@ struct signed_url {
 
 std::string s3_query_text(const s3_query& query) {
   std::string text;
-  for (const auto& [name, value] : query) append_item(text, "&", name + "=" + s3_url_encoded(value, false));
+  for (const auto& [name, value] : query) append_item(text, "&", name + "=" + percent_encoded(value));
   return text;
 }
 
 std::string s3_url(const std::string& bucket_url, std::string_view key, const s3_query& query) {
-  return bucket_url + "/" + s3_url_encoded(key, true) + (query.empty() ? "" : "?") + s3_query_text(query);
+  return bucket_url + "/" + percent_encoded(key, "/") + (query.empty() ? "" : "?") + s3_query_text(query);
 }
 
 void sign_s3_request(http_request& request, const s3_credentials& keys, const std::string& region,

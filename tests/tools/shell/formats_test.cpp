@@ -48,9 +48,6 @@ TEST_CASE("what a terminal would obey is no text") {
       is_text("\xC2\x9B"
               "2J"));  // the same in one character
   CHECK_FALSE(is_text("\xFF"));
-  CHECK_FALSE(is_utf8("\xC0\xAF"));
-  CHECK_FALSE(is_utf8("\xED\xA0\x80"));
-  CHECK(is_utf8("\xF0\x9F\x8C\x8D"));
 }
 
 TEST_CASE("paths are refused in zkCli's words") {

@@ -1,7 +1,6 @@
 /// `troupe certs`: an authority of one's own, and certificates of it for nodes and clients.
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -20,6 +19,7 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
+#include "persistence/store/new_file.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
@@ -61,16 +61,12 @@ bool keep_owner(const std::filesystem::path& former, int fd) {
   return ::fchown(fd, status.st_uid, status.st_gid) == 0;
 }
 
-/// Whole, or as it was before.
 void put(const std::filesystem::path& file, const std::string& text, mode_t mode) {
-  const std::string fresh = file.string() + ".new";
-  const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  const bool written = fd >= 0 && keep_owner(file, fd) && ::fchmod(fd, mode) == 0 &&
-                       ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
-  const int failed = errno;
-  if (fd >= 0) ::close(fd);
-  if (!written) throw std::runtime_error(fresh + ": " + std::strerror(failed));
-  std::filesystem::rename(fresh, file);
+  persistence::new_file fresh(file);
+  if (!keep_owner(file, fresh.descriptor()) || ::fchmod(fresh.descriptor(), mode) != 0)
+    persistence::fail_file(file, "set the owner and the mode", errno);
+  fresh.write(text);
+  fresh.finish();
 }
 
 std::string contents_of(const buffer& memory) {
