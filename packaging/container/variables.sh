@@ -3,7 +3,8 @@
 # shellcheck disable=SC2034,SC2154  # The entry point sources this file, and its parts share their variables.
 
 bitnami_guards=(ZOO_{ENABLE_AUTH,ENABLE_QUORUM_AUTH,TLS_CLIENT_ENABLE,TLS_QUORUM_ENABLE})
-default_words=
+# Lines of zoo.cfg that keep what the image's node.conf gives a node.
+former_defaults=()
 
 # Sets rows to the names in variables.tsv, and the arrays of its columns.
 read_table() {
@@ -70,6 +71,10 @@ is_no() {
   [[ ${value,,} =~ ^(no|false|0)$ ]]
 }
 
+is_number() {
+  [[ ${!1:-} =~ ^[[:space:]]*-?[0-9]+[[:space:]]*$ ]]
+}
+
 # Prints the ZOO_CFG_* variables that name a key. No key is all capitals, and servers come from ZOO_SERVERS. The others count as
 # ignored, so that one such as ZOO_CFG_ENFORCE_AUTH_ENABLED stops the start.
 list_key_variables() {
@@ -86,6 +91,7 @@ has_variable_for_zoo_cfg() {
     [[ ${images_of[$name]} != Confluent && -z ${switch_of[$name]} ]] || continue
     case ${kind_of[$name]} in
       text) [ -z "${!name:-}" ] || return 0 ;;
+      number) ! is_number "$name" || return 0 ;;
       flag | switch) ! is_yes "$name" || return 0 ;;
     esac
   done
@@ -151,12 +157,13 @@ is_set_up_for_zookeeper() {
     return 0
   fi
   has_variable_for_zoo_cfg || return 1
-  # Earlier releases started such a container from node.conf, which allows every word, unless it asked for a protection.
+  # Earlier releases started such a container from node.conf, unless it asked for a protection.
   local name
   for name in "${bitnami_guards[@]}"; do
     ! is_yes "$name" || return 0
   done
-  default_words='*'
+  former_defaults=('4lw.commands.whitelist=*' reconfigEnabled=true)
+  is_number ZOO_ADMIN_SERVER_PORT_NUMBER || former_defaults+=(admin.enableServer=false)
 }
 
 # Whoever sets one of these relies on a protection that the node would run without. $1 is the file that configures the node.
@@ -230,6 +237,16 @@ take_flag() {
   used+=("$1")
 }
 
+# Earlier releases started in spite of any value, so an invalid one is left to report_ignored_variables.
+take_number() {
+  local key=${key_of[$1]}
+  if is_number "$1"; then
+    take "$key" "$1"
+  elif ! has_setting "$key"; then
+    settings[$key]=${default_of[$1]}
+  fi
+}
+
 # The key of a switch is the list of lines that it adds.
 take_switch() {
   local line
@@ -253,6 +270,7 @@ take_zoo_settings() {
     [ -z "${switch_of[$name]}" ] || is_yes "${switch_of[$name]}" || continue
     case ${kind_of[$name]} in
       text) take "${key_of[$name]}" "$name" "${default_of[$name]}" ;;
+      number) take_number "$name" ;;
       flag) take_flag "$name" ;;
       switch) take_switch "$name" ;;
       login) used+=("$name") ;;
@@ -351,19 +369,20 @@ take_variables() {
   used+=(ZOO_SERVERS ZOO_CFG_EXTRA ZOO_DATA_LOG_DIR)
   take_zoo_settings
   take_anonymous_login
-  local key defaults=(tickTime=2000 initLimit=5 syncLimit=2)
+  local key default_words='' defaults=(tickTime=2000 initLimit=5 syncLimit=2)
   if has_confluent_variables; then
     take_confluent_settings
     defaults=(tickTime=3000 initLimit=10 syncLimit=5)
   elif has_bitnami_variables || [ "$data_dir" = "$bitnami_data" ]; then
     defaults=(tickTime=2000 initLimit=10 syncLimit=5)
     # Bitnami's default lacks ruok, but many health checks send it.
-    default_words=${default_words:-srvr, mntr, ruok}
+    default_words='srvr, mntr, ruok'
   fi
   # A line of the file would override a system property.
   local flags="$* ${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
-  [[ $flags = *zookeeper.4lw.commands.whitelist* ]] || defaults+=("4lw.commands.whitelist=$default_words")
-  for key in "${defaults[@]}" maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true; do
+  defaults+=("4lw.commands.whitelist=$default_words" maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true)
+  for key in "${former_defaults[@]}" "${defaults[@]}"; do
+    [[ $key != 4lw.* || $flags != *zookeeper.4lw.commands.whitelist* ]] || continue
     has_setting "${key%=*}" || settings[${key%=*}]=${key#*=}
   done
   take_servers

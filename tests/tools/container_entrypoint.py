@@ -116,6 +116,17 @@ class EntryPoint(ZooCfgTest):
         for name in "JVMFLAGS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS":
             self.assertIn(every_word, self.printed({name: flag}))
 
+    def test_a_container_that_earlier_releases_started_from_node_conf_keeps_reconfig_and_opens_no_port(self):
+        lines = self.dry_run(ZOO_AUTOPURGE_INTERVAL="1")[1].splitlines()
+        for line in "reconfig = true", "http-port = 0":
+            self.assertIn(line, lines)
+        for asked in {"ZOO_ENABLE_ADMIN_SERVER": "yes"}, {"ZOO_ADMIN_SERVER_PORT_NUMBER": "8080"}:
+            self.assertIn("http-port = 8080", self.dry_run(**asked)[1].splitlines())
+
+    def test_an_invalid_number_is_still_ignored_with_a_warning(self):
+        for others in {}, {"ZOO_TICK_TIME": "2000"}:
+            self.assertIn("ZOO_MAX_CNXNS is ignored", self.data_dir(ZOO_MAX_CNXNS="many", **others)[1])
+
     def test_an_unreadable_file_stops_the_start_only_if_its_feature_is_on(self):
         variables = {"ZOO_SERVER_PASSWORDS_FILE": str(self.dir / "missing")}
         problem = "cannot read the file that ZOO_SERVER_PASSWORDS_FILE names"
