@@ -402,7 +402,7 @@ void diagnose_waiting_voters(const ensemble_view& view, const electorate& voters
     const auto awaited = awaited_by(id, view, voters);
     if (awaited.empty()) continue;
     finding found{"voter-waiting", severity::warning, id,
-                  data_text(id, data) + ", so it waits for every other voter; missing: " + nodes_text(awaited)};
+                  data_text(id, data) + ", so it waits for the other voters; missing: " + nodes_text(awaited)};
     if (voters.missing.empty())
       found.remedies.push_back(reconnect_to_leader(view, awaited.front()));
     else

@@ -590,7 +590,7 @@ TEST_CASE("a learner that is behind is reported by how far it is") {
     s.report(4).role = node_role::looking;
     REQUIRE(s.ids() == names{"node-not-serving", "voter-waiting", "no-fault-tolerance"});
     const auto waiting = diagnose(s.view).at(1);
-    CHECK(waiting.summary == "node 2 has no data, so it waits for every other voter; missing: node 4");
+    CHECK(waiting.summary == "node 2 has no data, so it waits for the other voters; missing: node 4");
     CHECK(waiting.remedies.at(0).step == remedy_step{action::check_disk_and_connection, {4}, {{4, 5}}});
     s.leader().learners[1] = {2, sync_state::copying, 0};
     CHECK(std::ranges::count(s.ids(), "voter-waiting") == 0);
@@ -601,6 +601,20 @@ TEST_CASE("a learner that is behind is reported by how far it is") {
     s.stop(4);
     CHECK(s.ids() == names{"node-down", "voter-waiting", "no-fault-tolerance"});
   }
+}
+
+TEST_CASE("a forked node is told to resync, and first to list the members if it has run alone") {
+  scene s;
+  s.report(2).role = node_role::looking;
+  s.leader().learners.pop_back();
+  s.leader().forks = {2};
+  const auto findings = diagnose(s.view);
+  const auto forked = std::ranges::find(findings, "history-forked", &finding::id);
+  REQUIRE(forked != findings.end());
+  CHECK(forked->node == 2);
+  REQUIRE(forked->remedies.size() == 1);
+  CHECK(forked->remedies.front().command.find("resync") != std::string::npos);
+  CHECK(forked->remedies.front().text.find("first add the members") != std::string::npos);
 }
 
 TEST_CASE("disks, memory and certificates are reported for their node, the gravest first") {
