@@ -13,6 +13,7 @@
 
 #include "persistence/directory/small_files.hpp"
 #include "tools/commands/node/patient_write.hpp"
+#include "tools/commands/node/thread_limit.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -68,8 +69,17 @@ void on_signal(int signal) {
   ::raise(signal);  // waits until we return; its default action is in place again
 }
 
+/// If one thread of a pool fails to start, the destructor of the others calls std::terminate, which hides the exception.
+void exit_if_threads_are_limited() {
+  if (can_start_thread()) return;
+  for (auto piece : {std::string_view("troupe: stopping: "), thread_limit_message, std::string_view("\n")})
+    if (!write_patiently(STDERR_FILENO, piece)) break;
+  ::_exit(1);
+}
+
 /// In the place of the library's own, which waits for whoever reads, in one thread, while all others go on.
 [[noreturn]] void on_terminate() {
+  exit_if_threads_are_limited();
   auto say = [](std::string_view what) {
     for (auto piece : {std::string_view("troupe: uncaught exception: "), what, std::string_view("\n")})
       if (!write_patiently(STDERR_FILENO, piece)) break;

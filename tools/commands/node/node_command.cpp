@@ -42,6 +42,7 @@
 #include "tools/commands/node/log_sink.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
+#include "tools/commands/node/thread_limit.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -218,7 +219,7 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
     code = run_node(config, caf, source, start_again);
   } catch (const std::exception& e) {
     spdlog::shutdown();
-    log_directly(config, spdlog::level::err, e.what());
+    log_directly(config, spdlog::level::err, std::string(failure_text(e)));
     return 2;
   }
   if (code == starts_again) spdlog::info("restarting to repair, replace or fence the data");

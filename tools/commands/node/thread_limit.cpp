@@ -1,0 +1,23 @@
+#include "tools/commands/node/thread_limit.hpp"
+
+#include <system_error>
+#include <thread>
+
+namespace troupe::tools {
+
+std::string_view failure_text(const std::exception& failure) {
+  const auto* error = dynamic_cast<const std::system_error*>(&failure);
+  // Every other source of this error adds its operation to the text.
+  const bool is_from_thread = error != nullptr && error->code() == std::errc::resource_unavailable_try_again &&
+                              error->code().message() == error->what();
+  return is_from_thread ? thread_limit_message : failure.what();
+}
+
+bool can_start_thread() try {
+  std::thread([] {}).join();
+  return true;
+} catch (const std::system_error&) {
+  return false;
+}
+
+}  // namespace troupe::tools
