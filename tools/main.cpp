@@ -11,13 +11,13 @@
 #include <memory>
 #include <optional>
 
+#include "actors/node/thread_limit.hpp"
 #include "base/did_you_mean.hpp"
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/host_tls_settings.hpp"
 #include "tools/commands/ensemble/cli_command.hpp"
 #include "tools/commands/manual/manual.hpp"
-#include "tools/commands/node/thread_limit.hpp"
 
 /// The table of subcommands, in the order of the help. ROW(NAME, TASK) stands for the function
 /// `run_command add_NAME(CLI::App&)` in tools/commands, which adds one subcommand with its description and options.
@@ -185,7 +185,7 @@ int main(int argc, char** argv) {
     if (const auto code = run_shell(argc, argv)) return *code;
     return parse_and_run(argc, argv);
   } catch (const std::exception& e) {
-    tools::complain(std::string(tools::failure_text(e)));
+    tools::complain(std::string(troupe::failure_text(e)));
     return tools::exit_code_of(e);
   }
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <caf/actor_system.hpp>
+#include <caf/defaults.hpp>
 #include <caf/send.hpp>
 #include <chrono>
 #include <cstdlib>
@@ -42,6 +43,7 @@
 #include "actors/node/status_actor.hpp"
 #include "actors/node/supervisor.hpp"
 #include "actors/node/system_environment.hpp"
+#include "actors/node/thread_limit.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "cluster/members/addresses.hpp"
 #include "persistence/directory/storage.hpp"
@@ -105,7 +107,7 @@ std::vector<std::string> ips_of(const endpoint& where) {
 /// The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system would wait
 /// for them for ever.
 void end_at_once(const std::exception& e) {
-  spdlog::critical(fmt::format("fatal error, exiting immediately: {}", e.what()));
+  spdlog::critical(fmt::format("fatal error, exiting immediately: {}", failure_text(e)));
   spdlog::shutdown();
   std::_Exit(1);
 }
@@ -121,6 +123,13 @@ std::unique_ptr<http::server> open_http_ports(node_config& config) {
   }
   config.http_port = 0;
   return config.has_metrics_port() ? std::make_unique<http::server>(config) : nullptr;
+}
+
+/// CAF hangs if one of its threads fails to start.
+void require_threads_of_actor_system(const caf::actor_system_config& caf_config) {
+  constexpr std::size_t beside_workers = 3;  // A node needs at least so many more, including those of CAF.
+  const auto workers = caf::get_or(caf_config, "scheduler.max-threads", caf::defaults::scheduler::max_threads);
+  if (!can_start_threads(workers + beside_workers)) throw std::runtime_error(std::string(thread_limit_message));
 }
 
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
@@ -420,6 +429,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
   }
   auto ports = open_ports(config);
   auto web = open_http_ports(config);
+  require_threads_of_actor_system(caf_config);
   node_process node(given, config, types, source, caf_config, data.mirror.has_value(), std::move(*past));
   try {
     node.run(data, ports, std::move(web), on_signal);

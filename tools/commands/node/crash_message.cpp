@@ -11,9 +11,9 @@
 #include <string>
 #include <string_view>
 
+#include "actors/node/thread_limit.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "tools/commands/node/patient_write.hpp"
-#include "tools/commands/node/thread_limit.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -71,7 +71,7 @@ void on_signal(int signal) {
 
 /// If one thread of a pool fails to start, the destructor of the others calls std::terminate, which hides the exception.
 void exit_if_threads_are_limited() {
-  if (can_start_thread()) return;
+  if (can_start_threads(1)) return;
   for (auto piece : {std::string_view("troupe: stopping: "), thread_limit_message, std::string_view("\n")})
     if (!write_patiently(STDERR_FILENO, piece)) break;
   ::_exit(1);

@@ -33,6 +33,7 @@
 #include "actors/http/server.hpp"
 #include "actors/kerberos/environment.hpp"
 #include "actors/node/service_manager.hpp"
+#include "actors/node/thread_limit.hpp"
 #include "base/bundle.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/small_files.hpp"
@@ -42,7 +43,6 @@
 #include "tools/commands/node/log_sink.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
-#include "tools/commands/node/thread_limit.hpp"
 
 namespace troupe::tools {
 namespace {

@@ -1,9 +1,11 @@
-#include "tools/commands/node/thread_limit.hpp"
+#include "actors/node/thread_limit.hpp"
 
+#include <mutex>
 #include <system_error>
 #include <thread>
+#include <vector>
 
-namespace troupe::tools {
+namespace troupe {
 
 std::string_view failure_text(const std::exception& failure) {
   const auto* error = dynamic_cast<const std::system_error*>(&failure);
@@ -13,11 +15,14 @@ std::string_view failure_text(const std::exception& failure) {
   return is_from_thread ? thread_limit_message : failure.what();
 }
 
-bool can_start_thread() try {
-  std::thread([] {}).join();
+bool can_start_threads(std::size_t count) try {
+  std::mutex gate;
+  std::vector<std::jthread> threads;
+  const std::scoped_lock closed(gate);
+  while (threads.size() < count) threads.emplace_back([&] { const std::scoped_lock passed(gate); });
   return true;
 } catch (const std::system_error&) {
   return false;
 }
 
-}  // namespace troupe::tools
+}  // namespace troupe
