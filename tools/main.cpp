@@ -11,9 +11,9 @@
 #include <memory>
 #include <optional>
 
-#include "actors/node/thread_limit.hpp"
 #include "base/did_you_mean.hpp"
 #include "base/text.hpp"
+#include "base/thread_limit.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/host_tls_settings.hpp"
 #include "tools/commands/ensemble/cli_command.hpp"

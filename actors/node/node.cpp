@@ -43,8 +43,8 @@
 #include "actors/node/status_actor.hpp"
 #include "actors/node/supervisor.hpp"
 #include "actors/node/system_environment.hpp"
-#include "actors/node/thread_limit.hpp"
 #include "actors/peer/peer_links.hpp"
+#include "base/thread_limit.hpp"
 #include "cluster/members/addresses.hpp"
 #include "persistence/directory/storage.hpp"
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/node/thread_limit.hpp"
+#include "base/thread_limit.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "tools/commands/node/patient_write.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/node/thread_limit.hpp"
+#include "base/thread_limit.hpp"
 
 #include <mutex>
 #include <system_error>
