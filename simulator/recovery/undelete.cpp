@@ -79,6 +79,13 @@ void recovery_operator::undelete() {
   const auto command = [&] {
     judge.on_start();
     backup::undelete_history history(machine, request);
+    std::unique_ptr<tree::database> served;
+    history.examine_target([&](const std::string& path) -> backup::served_znode {
+      if (!served) served = oracle_.tree_at(nodes_.watch().last_committed());
+      const auto* found = served->find(path);
+      if (found == nullptr) return {zk::err::no_node};
+      return {zk::err::ok, served->stat_of(*found)};
+    });
     observed_ensemble running(nodes_.watch(), machine, judge);
     history.catch_up(running);
     const auto plan = history.plan();

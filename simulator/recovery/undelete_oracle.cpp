@@ -180,7 +180,8 @@ void undelete_oracle::require_state(const backup::undelete_plan& plan) const {
   const auto& history = nodes_.watch().committed();
   const auto next = std::ranges::upper_bound(history, plan.point.zxid, {}, &log_record::zxid);
   const auto ends = "the state of a subtree is that of " + to_hex(plan.point.zxid);
-  if (next != history.end() && next->zxid <= committed_at_start_ && backup::time_of(*next) <= *when.time_ms)
+  if (next != history.end() && next->zxid <= committed_at_start_ && backup::time_of(*next) <= *when.time_ms &&
+      !passes_for_other_ensemble(plan))
     world_.breach("loss_as_announced", ends + ", without " + to_hex(next->zxid) + " from before the requested time");
   if (plan.point.time_ms > *when.time_ms) world_.breach("loss_as_announced", ends + ", from after the requested time");
 }
@@ -260,6 +261,16 @@ bool undelete_oracle::has_later_deletion_below() const {
     return base.history.id == 0 && is_in(nodes_.history_up_to(all.end_of(base)));
   };
   return is_in(nodes_.watch().committed()) || std::ranges::any_of(all.bases, is_in_history_without_id);
+}
+
+/// A copy may stop at the end of the archive if it says so, and if the ensemble has none of the archived znodes any more.
+bool undelete_oracle::passes_for_other_ensemble(const backup::undelete_plan& plan) const {
+  if (!request_.copies || !plan.point.archive_ends_early) return false;
+  const auto now = oracle_.tree_at(nodes_.watch().last_committed());
+  return !any_in_subtree(*now, "/", [&](const std::string& path) {
+    const bool is_builtin = path == "/" || path == "/zookeeper" || lies_below(path, "/zookeeper");
+    return !is_builtin && now->stat_of(*now->find(path)).czxid <= plan.point.zxid;
+  });
 }
 
 bool undelete_oracle::is_source_disturbed() const {

@@ -39,6 +39,7 @@ class undelete_oracle {
   zxid_t archive_end() const;
   bool is_before_last_range() const;
   bool has_later_deletion_below() const;
+  bool passes_for_other_ensemble(const backup::undelete_plan&) const;
   bool is_source_disturbed() const;
   bool has_source_trimmed() const;
 

@@ -403,6 +403,23 @@ class RestoreOfAPath(OneNode):
         self.assertIn("1 created", self.output_of("restore", "--path=/a", f"--to-time={last.mtime}", "--wait=0",
                                                   f"--repository={self.store}", f"--server={other.connect}"))
 
+    def test_only_shared_znodes_make_a_copy_into_a_server_that_hides_its_id_fail(self):
+        self.back_up()
+        other = harness.Ensemble(1, {"four-letter-words": '["ruok", "srvr", "mntr"]'})
+        self.addCleanup(other.close)
+        other.tool("cli", f"--server={other.connect}", "; ".join(["set / ahead"] * 30))
+        restore = ("restore", "--path=/a", "--to-time=0 seconds ago", f"--repository={self.store}")
+        copy = (*restore, f"--server={other.connect}")
+        # The timeout of the command is shorter than this wait.
+        self.assertIn("1 created", self.output_of(*copy, "--wait=600"))
+        self.assertIn("1 as they were", self.output_of(*copy, "--wait=0", f"--data={self.data}"))
+        other.tool("cli", f"--server={other.connect}", "delete /a")
+        code, out, err = self.run_troupe(*copy, "--wait=0")
+        self.assertEqual(code, 0, err)
+        self.assertIn("1 created", out)
+        self.assertIn("They share no znode", err)
+        self.assert_fails((*restore, *self.server, "--wait=0"), "the repository ends at", "nothing was changed")
+
 
 class SequenceCounters(OneNode):
     def test_they_do_not_go_back_by_a_restore_of_a_path(self):

@@ -57,6 +57,17 @@ undelete_history::undelete_history(environment& env, undelete_request request)
     throw invalid_request("undelete: the repository has no base backup yet, or only corrupted ones");
 }
 
+void undelete_history::examine_target(const znode_lookup& look_up, const progress& told) try {
+  if (!request_.copies || !request_.when.time_ms || !may_end_before_moment()) return;
+  const auto is_of_target = [&](const manifest& base) { return base.history.id == request_.target_id; };
+  if (request_.target_id != 0 && std::ranges::any_of(all_.bases, is_of_target)) return;
+  auto archived_state = state_in_repository(told);
+  target_ = compare_znodes(archived_state.earlier->tree(), archived_state.point.time_ms, look_up);
+  if (target_ == kinship::foreign) foreign_copy_ = std::move(archived_state);
+} catch (const persistence::storage_error&) {
+  // A node's log may fill a gap. Otherwise the plan reports the same error.
+}
+
 void undelete_history::catch_up(running_ensemble& ensemble) try {
   if (request_.copies && !may_end_before_moment()) return;
   const auto committed = ensemble.committed_zxid();
@@ -76,7 +87,8 @@ void undelete_history::catch_up(running_ensemble& ensemble) try {
 }
 
 undelete_plan undelete_history::plan(const progress& told) try {
-  if (request_.copies && !own_) return state_in_repository(told);
+  if (request_.copies && !own_) return foreign_copy_ ? std::move(*foreign_copy_) : state_in_repository(told);
+  foreign_copy_.reset();  // Only one tree at a time is in memory.
   if (const auto warning = store_.omit_backups_without_key(all_); !warning.empty()) env_.warn(warning);
   require_same_ensemble(own_.value());
   const auto& when = request_.when;
@@ -94,7 +106,8 @@ bool undelete_history::may_end_before_moment() const try {
   };
   if (std::ranges::none_of(all_.bases, leads_to_end)) return false;
   const auto may_be_of_target = [&](const manifest& base) {
-    return request_.target_id == 0 || base.history.id == 0 || base.history.id == request_.target_id;
+    return request_.target_id == 0 || request_.target_may_lack_backup || base.history.id == 0 ||
+           base.history.id == request_.target_id;
   };
   if (std::ranges::none_of(all_.bases, may_be_of_target)) return false;
   if (!request_.timeline.empty() && request_.timeline != timelines_of(all_).back().name) return false;
@@ -116,7 +129,7 @@ undelete_plan undelete_history::state_in_repository(const progress& told) const 
 
 /// Returns once the history reaches `needed`. Waits for `own` too if it can arrive, because it identifies the ensemble.
 void undelete_history::wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble) {
-  const auto deadline_ms = ensemble.monotonic_ms() + request_.wait_ms;
+  const auto deadline_ms = ensemble.monotonic_ms() + (target_ == kinship::foreign ? 0 : request_.wait_ms);
   const auto awaited = all_.log.empty() && request_.data.empty() ? needed : own.last;
   while (!reaches(awaited) && ensemble.monotonic_ms() < deadline_ms) {
     ensemble.idle_ms(500);
@@ -125,8 +138,13 @@ void undelete_history::wait_for(zxid_t needed, const own_transaction& own, runni
       throw std::runtime_error("the repository no longer lists a base backup; check `troupe backup list`");
   }
   if (live_end_ != 0 || reaches(needed)) return;
-  if (request_.copies && !request_.data.empty()) require_same_ensemble(own);
   const auto what = "the repository ends at " + to_hex(archived()) + ", and the ensemble is at " + to_hex(needed);
+  if (target_ == kinship::unknown)
+    env_.warn(what +
+              ". They share no znode, so the backups are taken for those of another ensemble. If they are its "
+              "own, its writes after that end are missing from the copy");
+  if (target_ != kinship::shared) throw foreign_backups(what);
+  if (request_.copies && !request_.data.empty()) require_same_ensemble(own);
   const auto advice = request_.data.empty() ? "on the machine of a node, --data=DATA-DIR reads the rest from its log"
                                             : "the transaction log in " + request_.data.string() +
                                                   " does not have the rest, so try another node's --data";

@@ -6,6 +6,7 @@
 #include "persistence/backup/operations/undelete_errors.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
+#include "persistence/backup/ownership/shared_znodes.hpp"
 
 namespace troupe::backup {
 
@@ -29,9 +30,10 @@ struct undelete_request {
   std::int64_t wait_ms = 0;               ///< for the log archive
   /// The backups may be of another ensemble or timeline, and no moment means their end.
   bool copies = false;
-  std::string base_name{};      ///< of a copy, as in restore_request
-  std::string timeline{};       ///< likewise
-  std::uint64_t target_id = 0;  ///< of a copy: the ensemble id of the running ensemble; 0: unknown
+  std::string base_name{};              ///< of a copy, as in restore_request
+  std::string timeline{};               ///< likewise
+  std::uint64_t target_id = 0;          ///< of a copy: the ensemble id of the running ensemble; 0: unknown
+  bool target_may_lack_backup = false;  ///< its id may be missing from its own repository, as just after a restore
 };
 
 struct undelete_plan {
@@ -45,6 +47,9 @@ class undelete_history {
  public:
   undelete_history(environment&, undelete_request);
 
+  /// For a copy, before catch_up: looks for signs that the target is another ensemble, whose writes the repository will never
+  /// have. May restore the backup, so the lookup should open its session at its first use.
+  void examine_target(const znode_lookup&, const progress& = no_progress);
   /// Waits until the history reaches the ensemble. The session may end afterwards, because planning can outlast it.
   void catch_up(running_ensemble&);
   /// Call catch_up first.
@@ -69,8 +74,10 @@ class undelete_history {
   undelete_request request_;
   store& store_;
   contents all_;
-  std::optional<own_transaction> own_;  ///< nothing: a copy reads only the repository
-  zxid_t live_end_ = 0;                 ///< 0: the node's log is not used
+  kinship target_ = kinship::shared;
+  std::optional<undelete_plan> foreign_copy_;  ///< what examine_target has restored, if the target is foreign
+  std::optional<own_transaction> own_;         ///< nothing: a copy reads only the repository
+  zxid_t live_end_ = 0;                        ///< 0: the node's log is not used
 };
 
 }  // namespace troupe::backup

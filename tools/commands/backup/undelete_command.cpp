@@ -9,6 +9,7 @@
 #include <cstring>
 #include <iostream>
 #include <memory>
+#include <optional>
 
 #include "actors/zkclient/requests.hpp"
 #include "base/clock.hpp"
@@ -57,6 +58,11 @@ class connected_ensemble final : public backup::running_ensemble {
     return {client_.session().id, after, logged ? client_.session().last_zxid : after};
   }
 
+  backup::served_znode look_up(const std::string& path) {
+    const auto reply = call(client_, zkclient::requests::exists(path));
+    return {reply.error, reply.value};
+  }
+
   void idle_ms(std::int64_t duration) override { client_.idle(std::chrono::milliseconds(duration)); }
   std::int64_t monotonic_ms() override { return steady_clock_ms(); }
 
@@ -80,11 +86,22 @@ void print_left_out(const backup::deletion& found, const subtrees::earlier_subtr
                 << to_hex(znode.zxid) << "\n";
 }
 
+void examine_target(backup::undelete_history& history, const client_options& server) {
+  std::optional<connected_ensemble> target;
+  const auto look_up = [&](const std::string& path) {
+    // The server may be a follower that lags, and committed_zxid syncs it.
+    if (!target) target.emplace(server).committed_zxid();
+    return target->look_up(path);
+  };
+  while_reading("reading the backup", [&](const auto& told) { history.examine_target(look_up, told); });
+}
+
 subtrees::earlier_subtree find_earlier_subtree(const backup_place& place, const client_options& server,
                                                const backup::undelete_request& request) {
   const auto& path = request.path;
   command_environment env(place);
   backup::undelete_history history(env, request);
+  if (request.copies) examine_target(history, server);
   while_showing("waiting for the log archive", [&] {
     connected_ensemble ensemble(server);
     const wait_notice waiting(std::string("the log archive to reach the ensemble; --wait=SECONDS limits that") +
@@ -126,13 +143,13 @@ bool has_readable_log(const std::filesystem::path& data_dir) {
   return false;
 }
 
-/// 0 if the id is unknown, or if it may be missing from the ensemble's own repository, as just after a restore.
-std::uint64_t ensemble_id_of(const ensemble_options& ensemble) try {
+void identify_target(const ensemble_options& ensemble, backup::undelete_request& request) try {
   const auto view = survey_ensemble(ensemble).now.view;
   const auto* backups = view.backups();
-  return backups == nullptr || backups->healthy ? view.members.identity.id : 0;
+  request.target_id = view.members.identity.id;
+  request.target_may_lack_backup = backups != nullptr && !backups->healthy;
 } catch (const std::runtime_error&) {
-  return 0;  // The connection that follows reports a server that cannot be reached.
+  // The connection that follows reports a server that cannot be reached.
 }
 
 int undelete_command(undelete_arguments& given) {
@@ -166,7 +183,7 @@ int undelete(const backup_place& place, const ensemble_options& ensemble, undele
   request.wait_ms = std::int64_t{o.wait_s} * 1000;
   if (request.data.empty() && place.node && has_readable_log(place.node->data_dir)) request.data = place.node->data_dir;
   if (!request.data.empty()) take_free_process_id(request.data);
-  if (request.copies && request.when.time_ms && request.data.empty()) request.target_id = ensemble_id_of(ensemble);
+  if (request.copies && request.when.time_ms && request.data.empty()) identify_target(ensemble, request);
   auto earlier = find_earlier_subtree(place, server, request);
   const bool names_moment = request.copies || request.when.zxid || request.when.time_ms;
   const subtrees::undelete_choices choices{names_moment, o.remove, o.overwrite};
