@@ -32,6 +32,34 @@ manifest base_to_test(contents all, const std::string& name) {
   return choose_base(all, name, {});
 }
 
+/// Throws archive_gap if files are missing from the log of `base`, and warns of other gaps.
+void judge_gaps(environment& env, const contents& all, const manifest& base, zxid_t known_archived) {
+  for (const auto& gap : coverage_of(all, known_archived).gaps) {
+    if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
+    // If the repository once reached further than its last range, a base backup is lost and not merely still to come.
+    const bool awaits_base = gap.resumes == 0 && gap.skips_to_later_timeline() && known_archived <= gap.after;
+    if (gap.new_timeline || awaits_base) {
+      if (gap.after == all.end_of(base))
+        env.warn("the log files after " + persistence::zxid_text(gap.until) +
+                 " are of a restored or recovered ensemble, and no base backup leads to them" +
+                 (awaits_base ? "; until it has one, a restore needs --allow-gap. Run `troupe backup now`" : ""));
+      continue;
+    }
+    if (gap.after == all.end_of(base) && gap.cuts_off_log()) {
+      record_corruption(env, all, base);  // The moments before the gap stay listed.
+      throw archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
+    }
+    env.warn(gap.text());
+  }
+}
+
+/// Without the log files beyond the end of `base`, which judge_gaps has dealt with.
+contents up_to_end_of(const manifest& base, contents all) {
+  const auto end = all.end_of(base);
+  std::erase_if(all.log, [&](const log_piece& file) { return file.after > end; });
+  return all;
+}
+
 }  // namespace
 
 tested_backup run_restore_test(environment& env, const std::filesystem::path& data, const std::string& name,
@@ -41,18 +69,11 @@ tested_backup run_restore_test(environment& env, const std::filesystem::path& da
   const auto all = name.empty() ? current : current.of_series(series_of(name));
   const bool is_current = all.series == current.series;
   const auto base = base_to_test(all, name);
-  for (const auto& gap : coverage_of(all, is_current ? known_archived : 0).gaps) {
-    if (!gap.cuts_off_log() && (gap.new_timeline || all.log.empty())) continue;
-    if (gap.after == all.end_of(base) && gap.cuts_off_log()) {
-      record_corruption(env, all, base);  // The moments before the gap stay listed.
-      throw archive_gap(gap.text() + "; put the missing files back, or take a new base backup");
-    }
-    env.warn(gap.text());
-  }
+  judge_gaps(env, all, base, is_current ? known_archived : 0);
   const bool is_newest = is_current && base.name == all.bases.back().name;
   verdict found;
   try {
-    found = verify(env.repository(), all, base, told);
+    found = verify(env.repository(), up_to_end_of(base, all), base, told);
   } catch (const std::exception& e) {
     if (dynamic_cast<const damaged_file*>(&e) != nullptr && !was_cancelled()) record_corruption(env, all, base);
     if (is_newest && !was_cancelled()) request_restore_test(env);

@@ -48,10 +48,14 @@ bool begins_timeline(const contents& all, const gap& between) {
     if (!between.cuts_off_log()) return true;
   }
   // A listing shows no id for backups of earlier releases, nor for a log file whose base backup is gone.
-  return epoch_of(between.until) - epoch_of(between.after) >= persistence::epochs_between_histories;
+  return between.skips_to_later_timeline();
 }
 
 }  // namespace
+
+bool gap::skips_to_later_timeline() const {
+  return epoch_of(until) - epoch_of(after) >= persistence::epochs_between_histories;
+}
 
 std::string gap::text() const {
   if (new_timeline) return "the timeline ends at " + to_hex(after) + ", and a new one begins at " + to_hex(resumes);

@@ -28,6 +28,9 @@ struct gap {
   /// True if transactions were archived after the gap and can no longer be restored. False if the log just was not archived until the
   /// next base backup, as with backups that are only taken by hand.
   bool cuts_off_log() const { return until != resumes; }
+  /// Judged by the epochs alone: what follows is of a restored or recovered ensemble, so the range itself is complete. That
+  /// ensemble archives its log while it takes its first base backup, and may end before it has one.
+  bool skips_to_later_timeline() const;
   std::string text() const;
   /// The error message for a request that needs a moment in the gap.
   std::string refusal() const;

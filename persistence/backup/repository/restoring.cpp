@@ -172,7 +172,8 @@ void require_nothing_later(const contents& all, const manifest& m, const moment&
   const auto covered = coverage_of(all, when.known_archived);
   const auto* next = covered.gap_after(end);
   // Without a moment, only this base backup and its own log are asked for.
-  if (next != nullptr && (next->cuts_off_log() || when.zxid || when.time_ms)) throw archive_gap(next->refusal());
+  if (next != nullptr && ((next->cuts_off_log() && !next->new_timeline) || when.zxid || when.time_ms))
+    throw archive_gap(next->refusal());
   const auto better = when.zxid || when.time_ms ? choose(all, when) : std::nullopt;
   if (when.zxid || (better && all.end_of(*better) > end))
     throw archive_gap("the log of the backup " + m.name + " ends at " + zxid_text(end) + ", before that moment" +
