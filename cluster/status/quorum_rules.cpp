@@ -280,13 +280,17 @@ finding failed_bootstrap(const ensemble_view& view, const electorate& voters, di
   } else if (verdict == discovery_verdict::bootstrap_not_allowed) {
     found.summary = "no voter has data, and auto-bootstrap is false";
     found.remedies.push_back({"If these nodes belong to an existing ensemble, start its other nodes."});
-    found.remedies.push_back(
-        {"To bootstrap a new ensemble, mark every node as new, as this does for " + node_text(command_node(view)) + ".",
-         node.on_node("touch " + node.data_dir() + "/new") + " && " + node.restart()});
     found.remedies.push_back({"If all data is lost, restore a backup.",
                               node.for_node_with_input("restore"),
                               {action::restore, {command_node(view)}},
                               true});
+    found.remedies.push_back(
+        {"Only if there is no data to restore: bootstrap a new ensemble with an empty tree. Mark "
+         "every node as new, as this does for " +
+             node_text(command_node(view)) + ".",
+         node.on_node("touch " + node.data_dir() + "/new") + " && " + node.restart(),
+         {action::decide},
+         true});
   } else {
     found.summary = "a peer has data of an existing ensemble that the voters present lack";
     if (const auto standby = observer_with_only_copy(view); standby != 0 && voters.missing.empty())

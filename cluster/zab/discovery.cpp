@@ -83,8 +83,10 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
       break;
     case discovery_verdict::bootstrap_not_allowed:
       fx.warnings.emplace_back(
-          "waiting to be called by an existing ensemble: no voter has data, and auto-bootstrap is false. To bootstrap "
-          "a new ensemble, create an empty file `new` in each data directory and restart the nodes");
+          "waiting to be called by an existing ensemble: no voter has data, and auto-bootstrap is false. If all data "
+          "is "
+          "lost, run `troupe restore`. Only to bootstrap a new ensemble with an empty tree, create an empty file `new` "
+          "in each data directory and restart the nodes");
       break;
     case discovery_verdict::waits_for_callers:
       fx.log.emplace_back(

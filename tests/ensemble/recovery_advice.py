@@ -79,6 +79,45 @@ class Restores(CarelessTest):
         self.archive(1, "/archived/again")
         wait_for_status(self.file(1), lambda now: now["state"] == "healthy", "the backups have resumed")
 
+    def test_status_advises_the_restore_before_a_new_ensemble(self):
+        e = self.begin_with_backups(2, {"auto-bootstrap": "false"})
+        self.lose(1, 2)
+        e.start(1, 2)
+        status = wait_for_status(self.file(1), lambda now: "auto-bootstrap is false" in str(now["findings"]), "no voter has data")
+        remedies = next(one for one in status["findings"] if one["id"] == "no-quorum")["remedies"]
+        restore, bootstrap = [one for one in remedies if one["command"]]
+        self.assertIn("troupe restore", restore["command"])
+        self.assertTrue(bootstrap["loses_data"])
+        e.tool(*shlex.split(restore["command"])[1:], "--yes")
+        self.check_one_tree((1, 2), "/archived")
+
+    def test_log_files_of_a_timeline_without_a_base_backup_fail_no_earlier_backup(self):
+        self.repository = self.scratch()
+        held = self.scratch() / "held"
+        put = f"case %f in *.backup) while test -e {held}; do sleep 0.1; done;; esac; cp %p {held}-%f && mv {held}-%f {self.repository}/%f"
+        e = self.begin(2, {"backup": f'{{put = "{put}", get = "cp {self.repository}/%f %p", list = "ls {self.repository}", '
+                                     f'remove = "rm -f {self.repository}/%f", archive-every = 200ms}}'})
+        self.archive(1, "/archived")
+        first, = (file.stem for file in self.repository.glob("*.backup"))
+        place = f"--repository={self.repository}"
+        held.touch()
+        self.addCleanup(held.unlink, missing_ok=True)
+        e.tool("restore", self.file(1), "--replace", "--yes")
+        lease = self.repository / "lease.json"
+        lease.unlink()  # Otherwise the new ensemble would wait for its end.
+        client = self.client(1)
+        e.wait_for(lambda: client.set("/archived", b"") and "gap" in harness.run("backup", "list", place)[1], "the new timeline has a log file")
+        harness.close_client(client)
+        self.assertIn("1 backup intact, 0 failed", e.tool("backup", "verify", "--all", place))
+        e.stop(1, 2)
+        held.unlink()
+        lease.unlink()
+        e.start(1)
+        e.tool("recover", self.file(1), "--yes", "--use=data", "--ignore-lease")
+        self.archive(1, "/recovered")
+        self.assertIn("2 backups intact, 0 failed", e.tool("backup", "verify", "--all", place))
+        e.tool("restore", place, f"--backup={first}", f"--into={self.scratch()}", "--dry-run")
+
     def test_a_node_does_not_offer_its_data_from_before_a_restore_after_a_resync(self):
         e = self.begin_with_backups()
         moment = f"--to-zxid={self.client(1).exists('/archived').czxid:#x}"
