@@ -9,6 +9,7 @@
 # three go only to a peer that knows level 5.
 # The first frame each way is Hello: the dialer speaks first, and the acceptor answers after it has checked it. Whatever
 # does not fit (length over the limit, unknown kind, another ensemble, another id than expected) closes the connection.
+# A node that is still starting answers any first frame with Heartbeat, and closes the connection.
 # A new link of a pair replaces the older one, unless it comes from another data directory that is not the member's.
 # A link that is silent for its timeout is closed; both ends send Heartbeat
 # when they have nothing else to say.

@@ -38,6 +38,7 @@
 #include "actors/node/service_manager.hpp"
 #include "actors/node/signals.hpp"
 #include "actors/node/start_data.hpp"
+#include "actors/node/start_notice.hpp"
 #include "actors/node/startup.hpp"
 #include "actors/node/status_actor.hpp"
 #include "actors/node/supervisor.hpp"
@@ -398,15 +399,19 @@ class node_process {
 
 int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source,
              void (*start_again)()) {
+  const auto began = std::chrono::steady_clock::now();
+  auto notice = announce_start(with_start_addresses(given), began);
   auto past = settle_orders(given);
   if (!past) return 0;
   prepare_data(given);
   if (given.mirrors()) recopy_if_requested(given);
   const auto zookeeper_zxid = refuse_stale_import(given);
+  notice = {};  // An order may have changed the peer address, and only a free port is chosen.
   auto plan = plan_start(with_start_addresses(given), persistence::read_directory(given.data_dir));
   auto& config = plan.config;
   const auto types = open_node_types(config);
   signals on_signal;
+  notice = announce_start(config, began);
   auto opened = open_node_data(given, plan);  // It holds the lock of the data directory until all actors have ended.
   if (!opened) return 0;
   auto& data = *opened;
@@ -418,6 +423,7 @@ int run_node(const node_config& given, caf::actor_system_config& caf_config, con
     spdlog::warn("this node belongs to a restore drill (restore --drill), so the key `backup` is ignored");
     config.backup = {};
   }
+  notice = {};
   auto ports = open_ports(config);
   auto web = open_http_ports(config);
   node_process node(given, config, types, source, caf_config, data.mirror.has_value(), std::move(*past));

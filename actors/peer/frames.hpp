@@ -35,6 +35,9 @@ struct header {
 };
 static_assert(sizeof(header) == 8);
 
+/// Of a handshake. No frame of ours begins so: it begins with its size, which is a multiple of 8.
+inline constexpr char first_byte_of_tls = 22;
+
 /// Cuts frames out of what a socket brings. Bodies are slices of the buffer and keep it alive; a buffer that somebody
 /// still holds is never written again.
 class frame_reader {

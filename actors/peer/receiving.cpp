@@ -68,6 +68,8 @@ void peer_links::receive_some(link& l) {
     auto r = l.in.next(up ? options_.max_frame : limit_before_up, what, body);
     if (r == frame_reader::result::incomplete) break;
     l.told_ms = l.heard_ms;
+    if (r == frame_reader::result::frame && what == kind::heartbeat && l.state == link::phase::answering)
+      return drop(l, "it is still starting", true, status::connection_cause::refused);
     if (r == frame_reader::result::malformed || !is_expected_frame(l, what) ||
         (what == kind::heartbeat && !body.empty())) {
       wrong = "the peer sent a malformed frame";

@@ -11,13 +11,6 @@
 
 namespace troupe::peer {
 
-namespace {
-
-/// Of a handshake. No frame of ours begins so: it begins with its size, which is a multiple of 8.
-constexpr char first_byte_of_tls = 22;
-
-}  // namespace
-
 bool peer_links::is_readable(link& l) {
   if (l.state != link::phase::accepted || l.secured || l.without_tls) return true;
   char first = 0;

@@ -8,7 +8,7 @@ namespace troupe::status {
 /// The numbers travel in schema/status.capnp.
 enum class connection_cause : std::uint8_t {
   other,
-  refused,              ///< nothing listens at the peer's address
+  refused,              ///< nothing listens at the peer's address, or the peer is still starting
   other_ensemble_id,    ///< with the same restore id
   other_restore_id,     ///< one of the two was restored or recovered
   unserved_restore_id,  ///< likewise, and the peer's ensemble has not written its founding record

@@ -1,5 +1,6 @@
 """`troupe recover` makes the running survivors an ensemble, without a stop, an edit or a wipe."""
 
+import fcntl
 import glob
 import os
 import pathlib
@@ -8,7 +9,7 @@ import subprocess
 
 import harness
 import zoo_servers
-from changing import ChangingTest
+from changing import ChangingTest, is_open
 from status_reads import wait_for_finding, wait_for_status
 
 
@@ -172,6 +173,30 @@ class Survivors(RecoveryTest):
         self.assertEqual(self.set_aside(1), [])
         e.tool("recover", self.file(1), "--yes")
         self.create(1, "/after")
+
+    def check_wait_for_a_starting_voter(self, settings):
+        e = self.begin(2, settings)
+        e.stop(2)
+        printed = self.scratch() / "printed"
+        # The lock of a pause holds the node in its start, as a large tree does.
+        with open(e.path(2, "data", "pause"), "w") as pause, printed.open("w") as out:
+            fcntl.lockf(pause, fcntl.LOCK_EX)
+            e.restart(2)
+            e.wait_for(lambda: is_open(e.peer_port(2)), "node 2 holds its peer port")
+            command = self.enterContext(subprocess.Popen([harness.EXECUTABLE, "recover", self.file(1), "--yes"], stdout=out, stderr=out))
+            self.addCleanup(command.kill)
+            e.wait_for(lambda: "waiting for node 2, which is still starting" in printed.read_text(), "recover waits")
+            wait_for_status(self.file(1), lambda now: "it is still starting" in str(now["findings"]), "node 1 knows of the start")
+        self.assertEqual((command.wait(), self.set_aside(1)), (1, []))
+        self.assertIn("a quorum serves", printed.read_text())
+
+    def test_a_voter_that_is_starting_is_awaited(self):
+        self.check_wait_for_a_starting_voter({})
+
+    def test_a_voter_that_is_starting_is_awaited_with_tls(self):
+        keys = self.scratch()
+        harness.run("certs", f"--dir={keys}", "127.0.0.1")
+        self.check_wait_for_a_starting_voter({"peer-tls-certificate": f'"{keys}/127.0.0.1.pem"', "peer-tls-ca": f'"{keys}/ca.pem"'})
 
 
 class Interruptions(RecoveryTest):

@@ -33,13 +33,20 @@ void require_evidence(const status::ensemble_view& view, node_access& access) {
   if (std::ranges::any_of(view.nodes, [](const auto& node) { return node.report.has_value(); })) return;
   std::vector<node_id> running;
   std::vector<endpoint> asked;
+  std::string starting;
   for (const auto& member : view.members.members) {
+    // A long start holds the peer port, and opens the client port only at its end.
+    if (const auto* node = view.find(member.id); node != nullptr && node->process == status::process_state::starting) {
+      starting = status::node_text(member.id) +
+                 " is starting, and other nodes may be too: " + node->connection_problem + ". Until then, ";
+      continue;
+    }
     if (access.accepts_connections(member.address.port != 0 ? member.address : member.clients))
       running.push_back(member.id);
     if (std::ranges::count(asked, member.clients) == 0) asked.push_back(member.clients);
   }
   if (running.empty()) return;
-  throw unknown_state("the state of the ensemble is unknown: " + status::nodes_text(running) +
+  throw unknown_state(starting + "the state of the ensemble is unknown: " + status::nodes_text(running) +
                       (running.size() == 1 ? " seems" : " seem") + " to run, but " + no_answer_text(asked, access));
 }
 

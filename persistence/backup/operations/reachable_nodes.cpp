@@ -11,6 +11,8 @@ namespace {
 
 /// After so long the operator is told what the command waits for.
 constexpr std::int64_t wait_notice_ms = 10'000;
+/// A node closes its peer port for a moment between the steps of its start.
+constexpr std::int64_t start_gap_ms = 3'000;
 
 }  // namespace
 
@@ -34,6 +36,7 @@ void reachable_nodes::describe_all(const zab::membership& first) {
         throw std::runtime_error(node_list_text({id}) + " runs, but cannot be asked: " + answer.problem +
                                  ". Nothing was changed; use the configuration of a node, as root or as its user");
       if (found_.find(id) != nullptr) continue;
+      if (answer.starting) note_start(id);
       if (!answer.state) {
         if (found_.absent.emplace(id, answer.problem).second) found_.addresses[id] = calls[index].address;
         continue;
@@ -47,10 +50,16 @@ void reachable_nodes::describe_all(const zab::membership& first) {
   std::ranges::sort(found_.states, {}, &orders::node_state::id);
 }
 
+void reachable_nodes::note_start(node_id id) {
+  if (seen_starting_ms_.insert_or_assign(id, env_.now_ms()).second)
+    env_.warn("waiting for " + node_list_text({id}) +
+              ", which is still starting, and may have the latest writes. Stop that node only if its start cannot end");
+}
+
 const ensemble_survey& reachable_nodes::survey(const zab::membership& first) {
   // The source of an interrupted command has the newest data, and may still be rewriting it.
   const auto source_due_ms = env_.now_ms() + timeout_ms_ / 20;
-  await("another recovery or restore", [&] {
+  await("the end of a start, or of another recovery or restore", [&] {
     describe_all(first);
     std::vector<node_id> busy;
     for (const auto& node : found_.states) {
@@ -59,6 +68,8 @@ const ensemble_survey& reachable_nodes::survey(const zab::membership& first) {
       if (node.restarting || awaits_source || (node.claimed_by != 0 && node.claimed_by != ticket_))
         busy.push_back(node.id);
     }
+    for (const auto& [id, seen_ms] : seen_starting_ms_)
+      if (found_.absent.contains(id) && env_.now_ms() - seen_ms < start_gap_ms) busy.push_back(id);
     return busy;
   });
   return found_;

@@ -16,6 +16,7 @@ class node_channel {
     std::optional<orders::node_state> state{};
     std::string problem{};  ///< why there is no state
     bool denied = false;    ///< the node runs, but it and the command do not trust each other
+    bool starting = false;  ///< the node runs, but has yet to read its data
   };
 
   virtual ~node_channel() = default;
@@ -38,7 +39,7 @@ class reachable_nodes {
 
   reachable_nodes(environment&, node_channel&, std::int64_t timeout_ms = default_timeout_ms);
 
-  /// Asks these members, and all members that they name. Waits while another command directs them. Changes nothing.
+  /// Asks these members, and all members that they name. Waits while one starts, or another command directs them. Changes nothing.
   const ensemble_survey& survey(const zab::membership&);
   /// False for a node that has not answered the survey.
   bool still_answers(node_id);
@@ -58,6 +59,7 @@ class reachable_nodes {
   using condition = std::function<bool(const orders::node_state&)>;
 
   void describe_all(const zab::membership&);
+  void note_start(node_id);
   std::vector<node_id> repeat_orders(const condition& is_done);
   void await(const std::string& what, const std::function<std::vector<node_id>()>& pending);
 
@@ -67,6 +69,7 @@ class reachable_nodes {
   std::uint64_t ticket_;
   node_id source_ = 0;
   ensemble_survey found_;
+  std::map<node_id, std::int64_t> seen_starting_ms_;
   /// Each poll repeats them, which renews the claims, and reaches a node that has crashed in between.
   std::map<node_id, orders::order> standing_;
 };

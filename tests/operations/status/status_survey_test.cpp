@@ -146,6 +146,15 @@ TEST_CASE_FIXTURE(three_machines,
   CHECK(count("node-down") == 0);
 }
 
+TEST_CASE_FIXTURE(three_machines, "the open peer port of a node that is starting does not hide its start") {
+  std::vector nodes{configured(1)};
+  nodes[0].start_progress = "loading the checkpoint";
+  listening = {host(1)};
+  CHECK(of_files(nodes).now.findings.at(0).id == "node-starting");
+  listening.insert(host(2));
+  CHECK_THROWS_WITH(of_files(nodes), doctest::Contains("node 1 is starting"));
+}
+
 TEST_CASE_FIXTURE(three_machines, "a node that is down is not given the status of another ensemble") {
   auto foreign = healthy(2);
   foreign.name = "staging";

@@ -17,6 +17,10 @@ namespace troupe::tools {
 
 namespace {
 
+struct node_is_starting : std::runtime_error {
+  node_is_starting() : runtime_error("it is still starting") {}
+};
+
 shared_bytes round_trip(zkclient::connection& node, shared_bytes frame) {
   peer::frame_writer out;
   out.push(peer::kind::command, std::move(frame));
@@ -34,6 +38,7 @@ shared_bytes round_trip(zkclient::connection& node, shared_bytes frame) {
     shared_bytes body;
     const auto found = in.next(peer::max_command_frame, what, body);
     if (found == peer::frame_reader::result::frame && what == peer::kind::command) return body;
+    if (found == peer::frame_reader::result::frame && what == peer::kind::heartbeat) throw node_is_starting();
     if (found != peer::frame_reader::result::incomplete) throw std::runtime_error("it is not a peer port");
   }
 }
@@ -58,6 +63,8 @@ running_nodes::answer running_nodes::ask(const call& one, bool with_tls) const t
   auto state = orders::decode_state(talk.open(round_trip(node, talk.seal(encode(one.order)))));
   if (state.id == one.order.to && state.ensemble == file_.ensemble) return {std::move(state)};
   return {.problem = "node " + std::to_string(state.id) + " of ensemble '" + state.ensemble + "' has that address"};
+} catch (const node_is_starting& e) {
+  return {.problem = e.what(), .starting = true};
 } catch (const peer::command_denied& e) {
   return {.problem = e.what(), .denied = true};
 } catch (const zkclient::socket_error& e) {
@@ -69,7 +76,8 @@ running_nodes::answer running_nodes::ask(const call& one, bool with_tls) const t
 std::vector<running_nodes::answer> running_nodes::exchange(const std::vector<call>& calls) {
   const auto ask_either_way = [this](const call& one) {
     auto first = ask(one, tls_ != nullptr);
-    return first.state || first.denied || !tls_ || file_.link_tls_required ? first : ask(one, false);
+    const bool is_answered = first.state || first.denied || first.starting;
+    return is_answered || !tls_ || file_.link_tls_required ? first : ask(one, false);
   };
   std::vector<std::future<answer>> running;
   running.reserve(calls.size());
