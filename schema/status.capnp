@@ -192,4 +192,5 @@ struct EnsembleStatus {
   nodes @5 :List(NodeEntry);
   findings @6 :List(FindingAge);
   ensembleId @7 :UInt64;
+  recorded @8 :List(StatusMember);  # only if `members` has the addresses of the viewer's file
 }

@@ -410,6 +410,7 @@ shared_bytes encode(const ensemble_status& from) {
   to.setNowMs(view.now_ms);
   write(to.initMembers(size_of(view.members.members)), view.members.members);
   write(to.initFormer(size_of(view.members.former)), view.members.former);
+  write(to.initRecorded(size_of(view.recorded)), view.recorded);
   auto nodes = to.initNodes(size_of(view.nodes));
   for (unsigned i = 0; i < nodes.size(); ++i) write(nodes[i], view.nodes[i]);
   auto findings = to.initFindings(size_of(from.findings));
@@ -431,6 +432,7 @@ ensemble_status decode_status(const shared_bytes& bytes) {
   to.view.now_ms = read_amount(from.getNowMs());
   to.view.members.members = read(from.getMembers());
   to.view.members.former = read(from.getFormer());
+  to.view.recorded = read(from.getRecorded());
   for (const auto node : limited(from.getNodes())) to.view.nodes.push_back(read(node));
   for (const auto one : limited(from.getFindings(), max_findings))
     to.findings.push_back(

@@ -39,6 +39,8 @@ struct ensemble_view {
   std::int64_t now_ms = 0;  ///< since 1970
   zab::membership members{};
   std::vector<node_entry> nodes{};  ///< the members, and connected nodes that are not members; sorted by id
+  /// The ensemble's record, if `members` has the addresses of the viewing node's file instead (members-from-file).
+  std::vector<zab::member> recorded{};
 
   const node_entry* find(node_id) const;
   node_entry* find(node_id);

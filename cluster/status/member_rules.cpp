@@ -195,13 +195,24 @@ void add_shrink_remedy(const ensemble_view& view, const std::vector<node_id>& mi
                 {action::start_nodes, missing}});
 }
 
+zab::membership members_for_file(const ensemble_view& view, node_id id) {
+  auto list = view.members;
+  if (follows_file(view, id)) return list;
+  for (auto& one : list.members) {
+    const auto recorded = std::ranges::find(view.recorded, one.id, &zab::member::id);
+    if (recorded != view.recorded.end() && zab::names_host(recorded->address)) one.address = recorded->address;
+  }
+  return list;
+}
+
 finding outdated_members(const ensemble_view& view, node_id id) {
+  const auto wanted = members_for_file(view, id);
   finding found{"members-differ", severity::warning, id,
                 "`members` in the configuration file of " + node_text(id) +
                     " differs from the ensemble's membership (nodes " + zab::ids_text(view.members) +
                     "). The node depends on the file if it loses its data"};
   // A node that was moved only by its file could not start with the address of the membership.
-  for (const auto& one : view.members.members) {
+  for (const auto& one : wanted.members) {
     const auto* report = view.report_of(one.id);
     if (report == nullptr || !report->has_leader() || follows_file(view, one.id)) continue;
     if (!zab::names_host(report->listed_at) || report->listed_at.host == one.address.host) continue;
@@ -212,7 +223,7 @@ finding outdated_members(const ensemble_view& view, node_id id) {
              .for_ensemble("member address " + std::to_string(one.id) + " " + shell_word(report->listed_at.text())),
          {action::record_address, {one.id}}});
   }
-  found.remedies.push_back(write_members(view, id, view.members));
+  found.remedies.push_back(write_members(view, id, wanted));
   found.remedies.back().step = {action::update_members_file, {id}};
   auto files = followed_files(view);
   for (auto& file : files) file.edited = file.node == id;

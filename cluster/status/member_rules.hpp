@@ -20,6 +20,8 @@ bool diagnose_edited_files(const ensemble_view&, std::vector<finding>&);
 /// For an ensemble without a quorum, if an edited file drops some of the missing voters.
 void add_shrink_remedy(const ensemble_view&, const std::vector<node_id>& missing, std::vector<remedy>& to);
 
+/// The membership with which the node compares its file.
+zab::membership members_for_file(const ensemble_view&, node_id);
 finding outdated_members(const ensemble_view&, node_id);
 finding stranger(const ensemble_view&, node_id);
 

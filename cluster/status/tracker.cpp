@@ -84,6 +84,8 @@ ensemble_view tracker::make_view(const local_state& local, std::int64_t now_ms, 
   std::erase_if(peers_, [&](const auto& known) { return !ids.contains(known.first); });
 
   ensemble_view view{name_, local.own.id, wall_ms, local.members, {}};
+  if (local.members.from_file && local.members.version != 0 && !local.members.moved)
+    view.recorded = local.members.recorded;
   view.nodes.reserve(ids.size());
   for (const auto id : ids) view.nodes.push_back(entry_of(id, local, now_ms, wall_ms));
   return view;

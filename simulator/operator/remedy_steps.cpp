@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/status/findings.hpp"
+#include "cluster/status/member_rules.hpp"
 #include "persistence/directory/small_files.hpp"
 
 namespace troupe::sim {
@@ -110,7 +111,7 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
       }
       [[fallthrough]];  // The node has not moved, so its file is out of date.
     case action::update_members_file:
-      one.file.members = view.members.members;
+      one.file.members = status::members_for_file(view, one.id).members;
       nodes_.reload(one.id);
       return true;
     case action::upgrade_node:

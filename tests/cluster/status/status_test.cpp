@@ -192,6 +192,16 @@ TEST_CASE("the remedy for a node that serves with another host in its file has a
   CHECK(s.first().remedies.at(0).step == remedy_step{action::record_address, {2}});
 }
 
+TEST_CASE("a viewing node that follows its file advises the others with the recorded addresses") {
+  scene s;
+  s.view.recorded = s.view.members.members;
+  s.view.recorded.at(2).address.host = "recorded";
+  s.report(2).members_file_differs = true;
+
+  const auto sent = decode_status(encode(ensemble_status{s.view, {}}));
+  CHECK(diagnose(sent.view).at(0).remedies.at(0).text.find("recorded:2681") != std::string::npos);
+}
+
 TEST_CASE("the leader is not safe to stop while its followers cannot rely on their connection") {
   scene s;
   SUBCASE("down") {
