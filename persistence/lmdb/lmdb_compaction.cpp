@@ -38,7 +38,7 @@ void copy_rows(lmdb_env& from, std::size_t tables, lmdb_replacement& to, std::ui
         throw data_damage(from.file().string() + ": the keys are out of order");
     }
   }
-  to.commit_batch();
+  to.sync();
 }
 
 }  // namespace

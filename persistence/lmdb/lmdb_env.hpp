@@ -3,8 +3,9 @@
 /// with the file, the operation, LMDB's reason and what to do.
 ///
 /// Durability is LMDB's default: commit = write pages, fdatasync, write the meta page through an O_DSYNC descriptor.
-/// Never MDB_WRITEMAP (a full disk becomes SIGBUS), MDB_NOSYNC, MDB_NOMETASYNC or MDB_MAPASYNC. The map is read-only,
-/// so a stray pointer of ours cannot write to the file.
+/// Never MDB_WRITEMAP (a full disk becomes SIGBUS), MDB_NOSYNC, MDB_NOMETASYNC or MDB_MAPASYNC. The one exception is a second
+/// file that is synced before it gets its name (lmdb_staging::commit_in_background). The map is read-only, so a stray pointer of
+/// ours cannot write to the file.
 ///
 /// One thread owns an environment. Others may finish its read transactions, for which resizing and reopening wait, or run
 /// the one write transaction, during which the owner must do neither. Another process is kept out by DIR/lock.

@@ -22,9 +22,14 @@ bool lmdb_replacement::append(std::size_t table, std::uint64_t key, std::string_
 
 void lmdb_replacement::commit_batch() {
   if (!batch_) return;
-  batch_->commit();
+  staging_.commit_in_background(*batch_);
   batch_.reset();
   batch_bytes_ = 0;
+}
+
+void lmdb_replacement::sync() {
+  commit_batch();
+  staging_.sync();
 }
 
 void lmdb_replacement::commit() {

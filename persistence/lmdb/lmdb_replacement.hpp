@@ -1,5 +1,6 @@
 #pragma once
-/// Replaces all rows of an LMDB environment, by small commits to a staging environment.
+/// Replaces all rows of an LMDB environment, by small commits to a staging environment. Every whole file is written this way: by an
+/// install, a restore, a recovery, a rewrite and a compaction.
 
 #include <memory>
 
@@ -13,10 +14,12 @@ class lmdb_replacement final : public table_replacement {
 
   bool append(std::size_t table, std::uint64_t key, std::string_view value) override;
   void commit() override;
-  /// Writes the rows that were appended so far, and leaves the target unchanged.
-  void commit_batch();
+  /// Makes the rows that were appended so far durable, and leaves the target unchanged.
+  void sync();
 
  private:
+  void commit_batch();
+
   lmdb_staging staging_;
   std::unique_ptr<table_txn> batch_;
   std::size_t batch_bytes_ = 0;

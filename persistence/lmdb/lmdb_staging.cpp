@@ -57,7 +57,32 @@ lmdb_staging::~lmdb_staging() {
   std::filesystem::remove_all(directory_, ignored);
 }
 
+void lmdb_staging::commit_in_background(table_txn& txn) {
+  // Some file systems ignore sync_file_range, and it does not empty the disk's cache.
+  constexpr int max_unsynced_commits = 8;
+  constexpr unsigned write_and_wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  mdb_filehandle_t descriptor = -1;
+  if (const auto rc = mdb_env_get_fd(staged_->env_, &descriptor)) staged_->fail("set up", rc);
+  if (const auto rc = mdb_env_set_flags(staged_->env_, MDB_NOSYNC, 1)) staged_->fail("set up", rc);
+  // The kernel reports a failed write only once, so the last sync would not repeat this error.
+  const auto write_out = [&](unsigned flags) {
+    if (::sync_file_range(descriptor, 0, 0, flags) != 0 && errno != ENOSYS) staged_->fail("write", errno);
+  };
+  if (unsynced_commits_ >= max_unsynced_commits) sync();
+  if (unsynced_commits_ != 0) write_out(write_and_wait);
+  ++unsynced_commits_;
+  txn.commit();
+  write_out(SYNC_FILE_RANGE_WRITE);
+}
+
+void lmdb_staging::sync() {
+  if (unsynced_commits_ == 0) return;
+  if (const auto rc = mdb_env_sync(staged_->env_, 1)) staged_->fail("commit", rc);
+  unsynced_commits_ = 0;
+}
+
 void lmdb_staging::commit() {
+  sync();
   const auto complete = staged_->file();
   staged_.reset();
   target_.replace_file(complete, real_file(target_));

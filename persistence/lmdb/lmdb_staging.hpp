@@ -18,12 +18,18 @@ class lmdb_staging final : public staged_tables {
   static void remove_unfinished(const lmdb_env& target);
 
   table_store& tables() override { return *staged_; }
+  /// Commits a transaction of tables(), and lets the disk write it while the caller makes the next one. It first waits for the
+  /// previous one, so the node's own syncs never queue behind more than one.
+  void commit_in_background(table_txn&);
+  /// Waits until all transactions are durable.
+  void sync();
   void commit() override;
 
  private:
   lmdb_env& target_;
   std::filesystem::path directory_;
   std::unique_ptr<lmdb_env> staged_;
+  int unsynced_commits_ = 0;
 };
 
 }  // namespace troupe::persistence

@@ -5,6 +5,7 @@
 #include <unistd.h>
 #include <cerrno>
 #include <cstdio>
+#include <utility>
 
 namespace troupe::persistence {
 
@@ -33,11 +34,19 @@ void new_file::write(std::string_view bytes) {
   write_at(fd_, temporary_, bytes, size_);
   size_ += bytes.size();
   if (size_ - on_disk_ < flushed_at_once_) return;
-  // An error is told once, so not by the sync at the end any more.
-  const unsigned all = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-  if (::sync_file_range(fd_.get(), static_cast<off_t>(on_disk_), static_cast<off_t>(size_ - on_disk_), all) != 0)
-    fail_file(temporary_, "write", errno);
-  on_disk_ = size_;
+  const auto write_out = [&](std::size_t begin, std::size_t end, unsigned flags) {
+    // The kernel reports a failed write only once, so the last sync would not repeat this error.
+    if (end > begin &&
+        ::sync_file_range(fd_.get(), static_cast<off_t>(begin), static_cast<off_t>(end - begin), flags) != 0)
+      fail_file(temporary_, "write", errno);
+  };
+  constexpr unsigned write_and_wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  // A file with small flushes leaves the disk idle between them.
+  if (flushed_at_once_ < large_flushes) return write_out(std::exchange(on_disk_, size_), size_, write_and_wait);
+  // The disk writes one piece while the caller makes the next. A piece ends with a page, so that no page is written twice.
+  const auto end = size_ - size_ % large_flushes;
+  write_out(0, on_disk_, write_and_wait);
+  write_out(std::exchange(on_disk_, end), end, SYNC_FILE_RANGE_WRITE);
 }
 
 void new_file::finish() {

@@ -45,6 +45,14 @@ int fdatasync(int fd) {
   return static_cast<int>(syscall(SYS_fdatasync, fd));
 }
 
+int sync_file_range(int fd, off_t at, off_t n, unsigned flags) {
+  if (fails(faults().fail_sync)) {
+    errno = EIO;
+    return -1;
+  }
+  return static_cast<int>(syscall(SYS_sync_file_range, fd, at, n, flags));
+}
+
 ssize_t pwrite(int fd, const void* p, size_t n, off_t at) {
   if (write_fails()) return -1;
   return syscall(SYS_pwrite64, fd, p, n, at);

@@ -11,7 +11,7 @@ namespace troupe::persistence {
 struct disk_faults {
   std::atomic<std::uint64_t> syncs = 0;       ///< fdatasync calls since reset
   std::atomic<std::uint64_t> writes = 0;      ///< pwrite, write and writev calls since reset
-  std::atomic<std::int64_t> fail_sync = -1;   ///< fail the n-th sync from now (0 = the next), once
+  std::atomic<std::int64_t> fail_sync = -1;   ///< fail the n-th fdatasync or sync_file_range (0 = the next), once
   std::atomic<std::int64_t> fail_write = -1;  ///< fail the n-th write from now, once
 };
 
