@@ -10,6 +10,7 @@
 #include "persistence/checkpoint/replaced_file.hpp"
 #include "persistence/checkpoint/sorted_rows.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
+#include "persistence/lmdb/row_prefetch.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::persistence {
@@ -125,6 +126,30 @@ auto lmdb_state::guarded(F&& f) {
   }
 }
 
+template <class F>
+void lmdb_state::scan(table_txn& txn, F&& visit) {
+  read_ahead(*env_, true);
+  state_sum found;
+  std::size_t mapped_bytes = 0;
+  row_prefetch ahead;
+  for (const auto table : table_order) {
+    const auto cursor = txn.cursor(index_of(table));
+    for (bool any = cursor->first(); any; any = cursor->next()) {
+      const stored_entry row{table, cursor->key(), cursor->value()};
+      ahead.before(row.stored);
+      if (row.stored.size() < sealed_header_bytes) verified(table, row.key, row.stored);
+      found.add(table, row.key, row.stored);
+      visit(row);
+      mapped_bytes += row.stored.size();
+      if (mapped_bytes < max_mapped_bytes) continue;
+      env_->drop_resident();
+      mapped_bytes = 0;
+    }
+  }
+  read_ahead(*env_, false);
+  require_sum(found);
+}
+
 zxid_t lmdb_state::zxid() const { return zxid_; }
 std::size_t lmdb_state::size_bytes() const { return env_->used_bytes(); }
 std::size_t lmdb_state::page_bytes() const { return env_->page_size(); }
@@ -177,19 +202,7 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
       reuse_pages_if_space_is_short(*env_, cost.in_place_bytes);
       return write_rows(*env_, delta, sum_, progress_);
     }
-    env_->reopen();  // LMDB keeps the page buffers of earlier transactions, and the new file has its own.
-    const auto replacement = env_->begin_replacement(table_checkpoint + 1);
-    read_ahead(*env_, true);
-    const auto [before, after] =
-        sorted.merge(*env_, *replacement, [&](std::uint64_t old_rows) { progress_(old_rows, rows()); });
-    read_ahead(*env_, false);
-    require_sum(before);
-    const auto record = encode({delta.zxid, false, after});
-    replacement->append(table_checkpoint, key_checkpoint, {record.data(), record.size()});
-    replaced_file old(env_->file());
-    replacement->commit();
-    old.free_in_steps([&] { progress_(1, 1); });
-    return after;
+    return rewrite(sorted, delta.zxid);
   };
   const auto sum = delta.partial || unfinished_ ? write_part(delta) : write_whole();
   if (delta.partial) return;
@@ -198,6 +211,36 @@ void lmdb_state::write_unguarded(const tree::state_delta& delta) {
   zxid_ = delta.zxid;
   installed_ = false;
   sum_ = sum;
+}
+
+state_sum lmdb_state::rewrite(const sorted_rows& changes, zxid_t as_of) {
+  constexpr std::size_t report_every_bytes = std::size_t{1} << 20;
+  env_->reopen();  // LMDB keeps the page buffers of earlier transactions, and the new file has its own.
+  const auto replacement = env_->begin_replacement(table_checkpoint + 1);
+  state_sum sum;
+  std::uint64_t old_rows = 0;
+  std::size_t unreported_bytes = 0;
+  row_merger merger(changes.stream(), [&](const stored_entry& row) {
+    if (!replacement->append(index_of(row.where), row.key, row.stored))
+      throw data_damage(env_->file().string() + ": the keys are out of order");
+    sum.add(row.where, row.key, row.stored);
+    unreported_bytes += row.stored.size();
+    if (unreported_bytes < report_every_bytes) return;
+    unreported_bytes = 0;
+    progress_(old_rows, rows());
+  });
+  // An unchanged row keeps its checksum, and a corrupt row that has changed is repaired.
+  scan(*env_->begin(table_txn::mode::read), [&](const stored_entry& row) {
+    ++old_rows;
+    merger.add(row);
+  });
+  merger.finish();
+  const auto record = encode({as_of, false, sum});
+  replacement->append(table_checkpoint, key_checkpoint, {record.data(), record.size()});
+  replaced_file old(env_->file());
+  replacement->commit();
+  old.free_in_steps([&] { progress_(1, 1); });
+  return sum;
 }
 
 tree::state_delta lmdb_state::unfinished_checkpoint::take_collected(zxid_t as_of) {
@@ -333,29 +376,16 @@ std::unique_ptr<tree::database> lmdb_state::load(const progress& of_rows) {
 zxid_t lmdb_state::for_each_row(const std::function<void(const stored_entry&)>& f,
                                 const std::function<void()>& at_end) {
   return guarded([&] {
-    read_ahead(*env_, true);
     {
       auto txn = env_->begin(table_txn::mode::read);
       read_checkpoint(*txn);
-      state_sum found;
-      std::size_t mapped_bytes = 0;
-      for (auto t : table_order) {
-        auto c = txn->cursor(index_of(t));
-        for (bool any = c->first(); any; any = c->next()) {
-          verified(t, c->key(), c->value());
-          found.add(t, c->key(), c->value());
-          f({t, c->key(), c->value()});
-          mapped_bytes += c->value().size();
-          if (mapped_bytes < max_mapped_bytes) continue;
-          env_->drop_resident();
-          mapped_bytes = 0;
-        }
-      }
-      require_sum(found);
+      scan(*txn, [&](const stored_entry& row) {
+        verified(row.where, row.key, row.stored);
+        f(row);
+      });
       if (at_end) at_end();
     }
     env_->drop_resident();
-    read_ahead(*env_, false);
     return zxid_;
   });
 }
@@ -381,10 +411,12 @@ zab::snap_chunk lmdb_state::read_chunk(std::uint32_t index, std::size_t max_byte
     std::size_t bytes = 0;
     auto [table, key, sum] = places_[index];
     zab::snap_chunk out{zxid_, index, false, {}};
+    row_prefetch ahead;
     for (; table < table_count; ++table, key = 0) {
       auto c = txn->cursor(index_of(table_order[table]));
       bool any = c->at_or_after(key);
       for (; any && (entries.empty() || bytes < max_bytes); any = c->next()) {
+        ahead.before(c->value());
         verified(table_order[table], c->key(), c->value());
         sum.add(table_order[table], c->key(), c->value());
         entries.push_back({table_order[table], c->key(), c->value()});

@@ -24,6 +24,8 @@ namespace troupe::persistence {
 
 inline std::size_t index_of(tree::table t) { return static_cast<std::size_t>(t); }
 
+class sorted_rows;
+
 class lmdb_state : public state_store {
  public:
   lmdb_state(std::filesystem::path directory, std::size_t map_size_bytes, medium& = system_medium());
@@ -79,6 +81,8 @@ class lmdb_state : public state_store {
   template <class F>
   auto guarded(F&& f);
   void write_unguarded(const tree::state_delta&);
+  /// Merges the changes with the file into a new one. Returns the sum of its rows.
+  state_sum rewrite(const sorted_rows& changes, zxid_t);
   state_sum write_rows(table_store&, const tree::state_delta&, const std::optional<state_sum>& before,
                        const progress& of_rows) const;
   /// Returns whether the parts go to a copy of the file, which is made as soon as the disk has space for it.
@@ -87,6 +91,9 @@ class lmdb_state : public state_store {
   /// Returns the sum of the rows after the last part.
   std::optional<state_sum> write_part(const tree::state_delta&);
   void read_checkpoint(table_txn&);
+  /// Calls `visit` with every row in the order of the file, and then checks their sum. It does not verify each row.
+  template <class F>
+  void scan(table_txn&, F&& visit);
   static state_sum sum_of(table_txn&);
   /// Throws storage_error if there is a sum and `found` differs from it.
   void require_sum(const state_sum& found) const;

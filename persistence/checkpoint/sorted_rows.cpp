@@ -1,16 +1,52 @@
 #include "persistence/checkpoint/sorted_rows.hpp"
 
 #include <algorithm>
-#include <string>
-
-#include "persistence/store/log_store.hpp"
+#include <numeric>
 
 namespace troupe::persistence {
 
+namespace {
+
+using keyed_rows = std::vector<std::pair<std::uint64_t, const tree::state_entry*>>;
+
+/// A stable radix sort. The keys of znodes are small numbers, so it takes a fraction of the time of std::sort.
+void sort_by_key(keyed_rows& rows) {
+  constexpr unsigned digit_bits = 8;
+  if (std::ranges::is_sorted(rows, {}, &keyed_rows::value_type::first)) return;
+  std::uint64_t differing_bits = 0;
+  for (const auto& row : rows) differing_bits |= row.first ^ rows.front().first;
+  keyed_rows sorted(rows.size());
+  for (unsigned shift = 0; shift < 64; shift += digit_bits) {
+    const auto digit_of = [shift](std::uint64_t key) { return static_cast<std::uint8_t>(key >> shift); };
+    if (digit_of(differing_bits) == 0) continue;
+    std::array<std::size_t, std::size_t{1} << digit_bits> places{};
+    for (const auto& row : rows) ++places[digit_of(row.first)];
+    std::exclusive_scan(places.begin(), places.end(), places.begin(), std::size_t{0});
+    for (const auto& row : rows) sorted[places[digit_of(row.first)]++] = row;
+    rows.swap(sorted);
+  }
+}
+
+/// In key order the rows lie anywhere in memory, and a value can be fetched only once its entry has arrived.
+void prefetch_rows_after(const keyed_rows& rows, std::size_t index) {
+  constexpr std::size_t ahead = 8;
+  constexpr std::size_t line_bytes = 64;
+  constexpr std::size_t max_bytes = 4 * line_bytes;
+  if (index + 2 * ahead >= rows.size()) return;
+  __builtin_prefetch(&rows[index + 2 * ahead].second->value);
+  const auto& value = rows[index + ahead].second->value;
+  for (std::size_t at = 0; at < std::min(value.size(), max_bytes); at += line_bytes) __builtin_prefetch(&value[at]);
+  // g++ takes a function that only prefetches for one without an effect, and drops the calls.
+  asm volatile("");
+}
+
+}  // namespace
+
 sorted_rows::sorted_rows(const tree::state_delta& delta) {
+  tables_[static_cast<std::size_t>(tree::table::nodes)].reserve(delta.entries.size());
   for (const auto& row : delta.entries) tables_[static_cast<std::size_t>(row.where)].emplace_back(row.key, &row);
   for (auto& rows : tables_) {
-    std::sort(rows.begin(), rows.end());
+    sort_by_key(rows);
     const auto has_same_key = [](const auto& a, const auto& b) { return a.first == b.first; };
     rows.erase(rows.begin(), std::unique(rows.rbegin(), rows.rend(), has_same_key).base());
   }
@@ -39,46 +75,16 @@ sorted_rows::write_cost sorted_rows::estimate(table_store& store, std::size_t st
           std::max(changed_bytes, live_bytes) + added_bytes};
 }
 
-std::pair<state_sum, state_sum> sorted_rows::merge(table_store& from, table_replacement& to,
-                                                   const std::function<void(std::uint64_t old_rows)>& on_merged) const {
-  constexpr std::size_t report_every_bytes = std::size_t{1} << 20;
-  std::size_t unreported_bytes = 0;
-  state_sum before;
-  state_sum after;
-  std::string sealed;
-  const auto txn = from.begin(table_txn::mode::read);
-  for (const auto where : table_order) {
-    const auto table = static_cast<std::size_t>(where);
-    const auto append = [&](std::uint64_t key, std::string_view stored) {
-      if (!to.append(table, key, stored)) throw data_damage(from.file().string() + ": the keys are out of order");
-      after.add(where, key, stored);
-      unreported_bytes += stored.size();
-      if (unreported_bytes < report_every_bytes) return;
-      unreported_bytes = 0;
-      on_merged(before.count);
-    };
-    const auto old = txn->cursor(table);
-    auto next = tables_[table].begin();
-    const auto end = tables_[table].end();
-    for (bool has_old = old->first(); has_old || next != end;) {
-      const bool takes_old = has_old && (next == end || old->key() <= next->first);
-      const bool takes_new = next != end && (!has_old || next->first <= old->key());
-      if (takes_old) {
-        if (old->value().size() < sealed_header_bytes)
-          throw data_damage(from.file().string() + ": entry " + std::to_string(old->key()) + " is corrupt");
-        before.add(where, old->key(), old->value());
-        if (!takes_new) append(old->key(), old->value());
-        has_old = old->next();
-      }
-      if (!takes_new) continue;
-      const auto& row = *(next++)->second;
-      if (row.value.empty()) continue;
-      sealed.resize(sealed_header_bytes + row.value.size());
-      seal(where, row.key, row.value, sealed.data());
-      append(row.key, sealed);
+change_stream sorted_rows::stream() const {
+  return [this, table = std::size_t{0}, next = std::size_t{0}]() mutable -> const tree::state_entry* {
+    for (; table < table_count; ++table, next = 0) {
+      const auto& rows = tables_[static_cast<std::size_t>(table_order[table])];
+      if (next == rows.size()) continue;
+      prefetch_rows_after(rows, next);
+      return rows[next++].second;
     }
-  }
-  return {before, after};
+    return nullptr;
+  };
 }
 
 }  // namespace troupe::persistence

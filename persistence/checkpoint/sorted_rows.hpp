@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "persistence/checkpoint/state_sum.hpp"
+#include "persistence/checkpoint/row_merger.hpp"
 #include "persistence/store/state_chunk.hpp"
 #include "persistence/store/tables.hpp"
 
@@ -30,10 +30,8 @@ class sorted_rows {
   /// `stored_rows`: how many the store has.
   write_cost estimate(table_store&, std::size_t stored_rows) const;
 
-  /// Appends the rows of `from`, as changed by these, to `to`. Returns the sums of the old rows and of the new rows.
-  /// Calls `on_merged` after about each MiB.
-  std::pair<state_sum, state_sum> merge(table_store& from, table_replacement& to,
-                                        const std::function<void(std::uint64_t old_rows)>& on_merged) const;
+  /// For a row_merger. This object must outlive the stream.
+  change_stream stream() const;
 
  private:
   std::array<std::vector<std::pair<std::uint64_t, const tree::state_entry*>>, table_count> tables_;

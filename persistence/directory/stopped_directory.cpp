@@ -76,8 +76,11 @@ std::unique_ptr<tree::database> stopped_directory::tree_at(zxid_t zxid, const pr
   const auto all = state_.rows() + records_between(checkpoint(), zxid);
   auto tree = state_.load([&](std::uint64_t rows, std::uint64_t) { told(rows, all); });
   auto done = state_.rows();
+  const auto report = [&](std::uint64_t records, std::uint64_t) { told(std::min(done + records, all), all); };
+  done += replay_log(log_, *tree, std::min(zxid, log_.state().last), report).transactions;
+  // The replay leaves the journal, and a corrupt record, which is reported here.
   std::vector<tree::applied_change> changes;
-  for_each_record(checkpoint(), [&](const log_record& r) {
+  for_each_record(tree->zxid(), [&](const log_record& r) {
     if (r.zxid > zxid) return false;
     apply_record(*tree, r, changes);
     told(std::min(++done, all), all);

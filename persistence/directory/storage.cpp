@@ -79,7 +79,17 @@ replayed_log replay_committed(const storage_settings& s, medium& on, log_store& 
   if (!s.replays_log || log.state().current_epoch == 0) return {};
   const auto last = read_commit_point(s.directory, on);
   if (last <= db.zxid() || !holds_commit_point(log, last)) return {};
-  return replay_log(log, db, last, s.on_replaying);
+  const auto refusal = [&](const std::string& why) {
+    return storage_error("cannot replay the transaction log after " + zxid_text(db.zxid()) + ": " + why +
+                         "; `troupe check` examines the data directory, and docs/disaster.md describes the repair");
+  };
+  try {
+    return replay_log(log, db, last, s.on_replaying);
+  } catch (const std::logic_error& e) {
+    throw refusal(e.what());
+  } catch (const kj::Exception& e) {
+    throw refusal(e.getDescription().cStr());
+  }
 }
 
 /// Peers must recognize a fork before the rest of the log is replayed. Only the two ends of each epoch are read.

@@ -6,6 +6,7 @@
 
 #include "base/crc32c.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
+#include "persistence/lmdb/row_prefetch.hpp"
 #include "persistence/log/lmdb_flush.hpp"
 #include "persistence/log/log_reading.hpp"
 #include "persistence/log/log_transaction.hpp"
@@ -320,6 +321,7 @@ void lmdb_log::visit(zxid_t after,
     record_cursor c(*txn, state().base);
     auto last = after;
     std::size_t since_drop = 0;
+    row_prefetch ahead;
     for (bool any = c.at_or_after(static_cast<std::uint64_t>(after) + 1); any; any = c.next()) {
       auto zxid = c.zxid();
       // Within an epoch a hole tells what was in it.
@@ -328,6 +330,7 @@ void lmdb_log::visit(zxid_t after,
         rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
       if (hole)
         for (auto missing = last + 1; missing < zxid; ++missing) f(missing, std::nullopt);
+      ahead.before(c.value());
       if (flaw_of(zxid, c.value()).empty())
         f(zxid, c.value().substr(record_header_bytes));
       else

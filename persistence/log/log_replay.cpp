@@ -1,7 +1,5 @@
 #include "persistence/log/log_replay.hpp"
 
-#include <kj/exception.h>
-
 #include <algorithm>
 
 #include "base/made_in_order.hpp"
@@ -38,22 +36,6 @@ std::uint64_t count_records(log_store& log, zxid_t after, zxid_t last) {
     last = read_intact(log, make_zxid(epoch_of(last), 0), 1).position;
   }
   return count + static_cast<std::uint64_t>(std::max(last, after) - after);
-}
-
-[[noreturn]] void refuse_replay(const tree::database& db, const std::string& why) {
-  throw storage_error("cannot replay the transaction log after " + zxid_text(db.zxid()) + ": " + why +
-                      "; `troupe check` examines the data directory, and docs/disaster.md describes the repair");
-}
-
-void replay_batch(tree::database& db, const log_records& records) {
-  try {
-    apply_records(db, records);
-  } catch (const std::logic_error& e) {
-    refuse_replay(db, e.what());
-  } catch (const kj::Exception& e) {
-    refuse_replay(db, e.getDescription().cStr());
-  }
-  db.take_quota_warnings();  // They were logged when the transactions were new.
 }
 
 }  // namespace
@@ -95,7 +77,8 @@ replayed_log replay_log(log_store& log, tree::database& db, zxid_t last, const p
   };
   batches work({db.zxid()}, log.size_bytes() < threaded_replay_bytes ? 0 : 1, read_batch, replay_batches_ahead);
   work.use([&](const log_records& records) {
-    replay_batch(db, records);
+    apply_records(db, records);
+    db.take_quota_warnings();  // They were logged when the transactions were new.
     done.transactions += records.size();
     for (const auto& record : records) {
       done.bytes += stored_bytes(record);

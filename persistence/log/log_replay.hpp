@@ -18,7 +18,7 @@ void apply_records(tree::database&, std::span<const log_record>);
 
 /// Applies the records after the tree's zxid and up to `last`. Another thread reads and verifies a long log. The replay ends before a
 /// batch with a corrupt record, and the log stays usable, so that the caller can repair or report that record. The progress counts
-/// transactions. Throws storage_error if a transaction does not fit the tree.
+/// transactions. Throws what apply_records throws: std::logic_error if a transaction does not fit the tree.
 replayed_log replay_log(log_store&, tree::database&, zxid_t last, const progress& = no_progress);
 
 }  // namespace troupe::persistence

@@ -9,6 +9,7 @@
 #include "base/resident_memory.hpp"
 #include "cluster/members/history_relation.hpp"
 #include "cluster/members/members_record.hpp"
+#include "persistence/checkpoint/checkpoint_copy.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -18,8 +19,8 @@
 #include "persistence/log/commit_point.hpp"
 #include "persistence/log/journal.hpp"
 #include "persistence/log/lmdb_log.hpp"
+#include "persistence/log/log_replay.hpp"
 #include "persistence/store/file_io.hpp"
-#include "persistence/store/unfinished_store.hpp"
 #include "schema/flat_message.hpp"
 
 namespace troupe::persistence {
@@ -229,8 +230,20 @@ survivors::result survivors::rebuild(const progress& told) const {
   std::vector<tree::applied_change> changes;
   std::size_t mended = 0;
   std::uint64_t records = 0;
+  const auto all_records = records_between(base->state->zxid(), best.last);
+  const auto note_time = [&](const shared_bytes& payload) {
+    out.time_ms = wire::flat_message(payload).get<wire::Transaction>().getTimeMs();
+  };
+  // As a start does. What it leaves are the journal, and the records from the first corrupt one on.
+  const auto replay_intact = [&](const opened& source, zxid_t last) {
+    const auto report = [&](std::uint64_t done, std::uint64_t) { applied(records + done, all_records); };
+    report(0, 0);
+    const auto replayed = replay_log(*source.log, *out.tree, std::min(last, source.log->state().last), report);
+    records += replayed.transactions;
+    if (replayed.transactions != 0) note_time(source.find(out.tree->zxid()).value());
+  };
   auto apply = [&](zxid_t zxid, std::optional<shared_bytes> payload) {
-    applied(++records, records_between(base->state->zxid(), best.last));
+    applied(++records, all_records);
     if (out.lost_from != 0 || zxid <= out.tree->zxid()) return;
     for (auto other = opened_.begin(); !payload && other != opened_.end(); ++other)
       if (payload = (*other)->find(zxid); payload) ++mended;
@@ -239,7 +252,7 @@ survivors::result survivors::rebuild(const progress& told) const {
       return;
     }
     apply_record(*out.tree, {zxid, *payload}, changes);
-    out.time_ms = wire::flat_message(*payload).get<wire::Transaction>().getTimeMs();
+    note_time(*payload);
   };
   std::vector<bool> used_up(list_.size());
   bool is_committed = true;
@@ -247,7 +260,8 @@ survivors::result survivors::rebuild(const progress& told) const {
     const auto before = out.tree->zxid();
     const auto& source = *opened_[next->index];
     try {
-      source.log->visit(before, [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
+      replay_intact(source, next->last);
+      source.log->visit(out.tree->zxid(), [&](zxid_t zxid, const std::optional<std::string_view>& payload) {
         if (zxid <= next->last) apply(zxid, payload ? std::optional(shared_bytes::copy_of(*payload)) : std::nullopt);
       });
       for (const auto& record : source.journal)
@@ -272,11 +286,7 @@ survivors::result survivors::rebuild(const progress& told) const {
 }
 
 void survivors::write(result& rebuilt, state_store& into, const progress& told) const {
-  auto& base = *opened_[rebuilt.base]->state;
-  if (base.zxid() != 0)
-    for (std::uint32_t index = 0; !into.install_chunk(base.read_chunk(index, piece_bytes)); ++index)
-      told(index * piece_bytes, base.size_bytes());
-  write_changes_in_steps(*rebuilt.tree, into);
+  copy_checkpoint(*opened_[rebuilt.base]->state, *rebuilt.tree, into, told);
 }
 
 void survivors::release_tree() const {

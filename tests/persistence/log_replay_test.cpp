@@ -3,7 +3,9 @@
 #include "fixture.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "persistence/directory/start_progress.hpp"
+#include "persistence/directory/stopped_directory.hpp"
 #include "persistence/log/commit_point.hpp"
+#include "persistence/repair/survivors.hpp"
 #include "schema/flat_message.hpp"
 
 using namespace troupe;
@@ -78,11 +80,33 @@ TEST_CASE_FIXTURE(unreplayed_directory, "a replay ends before a corrupt record, 
   CHECK(open_storage(settings).database->zxid() == make_zxid(3, 50));
 }
 
+TEST_CASE_FIXTURE(unreplayed_directory, "a recovery and a command replay a long log up to its corrupt record") {
+  const auto corrupt = make_zxid(3, 20);
+  const scratch intact;
+  std::filesystem::copy(place.path, intact.path, std::filesystem::copy_options::recursive);
+  const auto file = place.path / "log" / "data.mdb";
+  overwrite(file, slurp(file).find(payload_of(corrupt, 0)), "?");
+
+  CHECK(stopped_directory(intact.path).tree_at(make_zxid(3, 43))->zxid() == make_zxid(3, 43));
+  CHECK(has(refusal([&] { stopped_directory(place.path).tree_at(make_zxid(3, 43)); }), zxid_text(corrupt)));
+
+  const auto alone = survivors({place.path}).rebuild();
+  CHECK(alone.tree->zxid() == corrupt - 1);
+  CHECK(alone.lost_from == corrupt);
+  const auto other_file = intact.path / "log" / "data.mdb";
+  overwrite(other_file, slurp(other_file).find(payload_of(make_zxid(1, 30), 0)), "?");
+  const auto together = survivors({place.path, intact.path}).rebuild();
+  CHECK(together.tree->zxid() == make_zxid(3, 50));
+  CHECK(together.lost_from == 0);
+}
+
 TEST_CASE_FIXTURE(unreplayed_directory,
                   "a transaction that does not fit the tree stops the start, and the data stays in place") {
   write(*open_storage(settings).log, {zab::append_records{{set_data(make_zxid(3, 51), "/missing")}}});
   CHECK(has(refusal([&] { start_with_commit_point(make_zxid(3, 51)); }), "'/missing': no such znode"));
   CHECK(!std::filesystem::exists(place.path / "damaged"));
+  // `troupe check` would take a storage_error for a file that it could not read.
+  CHECK_THROWS_AS(stopped_directory(place.path).tree_at(make_zxid(3, 51)), std::logic_error);
 }
 
 TEST_CASE("the progress of a start shows only while the node runs and advances") {

@@ -1,0 +1,14 @@
+#pragma once
+/// Writes a tree that has changed since its checkpoint to another store. Each row is written once, and only a few megabytes of rows
+/// are in memory at a time.
+
+#include "persistence/checkpoint/lmdb_state.hpp"
+
+namespace troupe::persistence {
+
+/// `changed` was loaded from `base`, and no changes were taken from it since; this function takes them all. Every row of `base` is
+/// verified. `into` gets the result as an install, so a failure or a crash leaves it as it was. For a large tree another thread reads
+/// `base` and `changed`; `into` and the progress are called only from this thread.
+void copy_checkpoint(lmdb_state& base, tree::database& changed, state_store& into, const progress& = no_progress);
+
+}  // namespace troupe::persistence
