@@ -7,6 +7,7 @@
 #include <iterator>
 #include <string>
 
+#include "base/resident_memory.hpp"
 #include "cluster/tree/compact_row.hpp"
 #include "cluster/tree/node_row.hpp"
 #include "schema/flat_message.hpp"
@@ -19,6 +20,8 @@ namespace {
 // Blocks grow, since most checkpoints have few changes.
 constexpr std::size_t first_block_bytes = std::size_t{1} << 10;
 constexpr std::size_t largest_block_bytes = std::size_t{1} << 20;
+/// Another thread has allocated the copies, so the rows do not reuse their memory, and the allocator would keep it for seconds.
+constexpr std::size_t release_every_bytes = std::size_t{8} << 20;
 
 struct copied {
   znode_fields fields;
@@ -149,9 +152,14 @@ state_delta state_changes::take_rows() {
             [](const auto& a, const auto& b) { return a.key < b.key; });
 
   std::move(nodes_at, others_.entries.end(), std::back_inserter(rows));
+  std::size_t freed_bytes = 0;
   for (auto& later : appended_) {
+    for (const auto& block : later.blocks_) freed_bytes += block.used;
     auto more = later.take_rows().entries;
     std::move(more.begin(), more.end(), std::back_inserter(rows));
+    if (freed_bytes < release_every_bytes) continue;
+    release_free_memory();
+    freed_bytes = 0;
   }
   *this = state_changes(out.zxid, level_);
   return out;
