@@ -32,6 +32,20 @@ struct container_writer::compressor {
     check(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_compressionLevel, level), "zstd");
     check(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_checksumFlag, 1), "zstd");
   }
+  /// zstd may be built without threads, and the process may be denied them.
+  void try_threads() {
+    constexpr int threads = 2;
+    constexpr int job_bytes = 512 << 10;  // the least that zstd accepts; it keeps about ten jobs in memory
+    ZSTD_inBuffer no_input{nullptr, 0, 0};
+    ZSTD_outBuffer no_output{piece.data(), 0, 0};
+    // The first compression starts the threads.
+    const bool are_started = !ZSTD_isError(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_nbWorkers, threads)) &&
+                             !ZSTD_isError(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_jobSize, job_bytes)) &&
+                             !ZSTD_isError(ZSTD_compressStream2(stream.get(), &no_output, &no_input, ZSTD_e_continue));
+    if (are_started) return;
+    check(ZSTD_CCtx_reset(stream.get(), ZSTD_reset_session_only), "zstd");
+    check(ZSTD_CCtx_setParameter(stream.get(), ZSTD_c_nbWorkers, 0), "zstd");
+  }
   void take(std::string_view bytes, ZSTD_EndDirective directive) {
     ZSTD_inBuffer in{bytes.data(), bytes.size(), 0};
     for (bool done = false; !done;) {
@@ -51,6 +65,7 @@ struct container_writer::compressor {
 container_writer::container_writer(std::function<void(std::string_view)> out, compression how)
     : compressor_(std::make_unique<compressor>(
           std::move(out), how == compression::fastest ? fastest_compression_level : compression_level)) {
+  if (how == compression::threaded) compressor_->try_threads();
   compressor_->take(container_magic, ZSTD_e_continue);
 }
 

@@ -21,7 +21,8 @@ namespace troupe::backup {
 
 enum class part : std::uint8_t { end = 0, rows = 1, records = 2 };
 
-enum class compression : std::uint8_t { normal, fastest };
+/// `threaded` is `normal` on two more threads, which take some megabytes. Without threads it is the same as `normal`.
+enum class compression : std::uint8_t { normal, fastest, threaded };
 
 class container_writer {
  public:

@@ -217,12 +217,12 @@ secret read_secret(const fs::path& key_file) {
 /// A file that is made in the target's scratch, and goes unless it is put.
 class store::making {
  public:
-  making(store& of, std::size_t flushed_at_once)
+  making(store& of, std::size_t flushed_at_once, compression how = compression::normal)
       : store_(of),
         name_(unique_name(of.target_->scratch())),
         file_(std::make_unique<persistence::new_file>(name_, flushed_at_once)),
         sealed_(of.secret_ ? std::make_unique<sealer>(*of.secret_, [this](std::string_view b) { write(b); }) : nullptr),
-        parts_([this](std::string_view b) { sealed_ ? sealed_->write(b) : write(b); }) {}
+        parts_([this](std::string_view b) { sealed_ ? sealed_->write(b) : write(b); }, how) {}
   ~making() {
     std::error_code ignored;
     if (!file_) fs::remove(name_, ignored);
@@ -353,7 +353,8 @@ store::prepared_base store::prepare_base(const node_files& node, zxid_t committe
                                          const progress& told, series_id series) {
   target_->remove_unfinished();
   auto file = std::make_shared<making>(
-      *this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes);
+      *this, node.gently ? persistence::new_file::small_flushes : persistence::new_file::large_flushes,
+      compression_for(node));
   std::pair<std::uint64_t, std::uint64_t> reached{0, 1};
   const auto report = [&] { told(reached.first, reached.second); };
   // The spool is not paced, because the node cannot reuse the pages of its log meanwhile.

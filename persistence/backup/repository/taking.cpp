@@ -132,6 +132,13 @@ std::string ensemble_name_of(const node_files& node) {
   return ensemble_in(persistence::read_directory(node.data, *node.on));
 }
 
+compression compression_for(const node_files& node) {
+  if (node.gently) return compression::normal;
+  std::error_code error;
+  const auto bytes = std::filesystem::file_size(node.data / "state" / "data.mdb", error);
+  return !error && bytes >= read_apart_from ? compression::threaded : compression::normal;
+}
+
 manifest read_node(const node_files& node, zxid_t committed, std::int64_t now_ms, container_writer& to, log_spool& log,
                    const persistence::progress& told) {
   const auto& data = node.data;

@@ -17,6 +17,9 @@ namespace troupe::backup {
 /// The name of the node's ensemble; empty if no node has started on the directory.
 std::string ensemble_name_of(const node_files&);
 
+/// Compression is most of the work, so a large base backup that need not spare the node gets threads for it.
+compression compression_for(const node_files&);
+
 /// Writes the checkpoint and the log behind it up to `committed`, and says what they are. Of the manifest the file's size and
 /// checksum are left to the caller. Throws persistence::storage_error.
 manifest read_node(const node_files&, zxid_t committed, std::int64_t now_ms, container_writer&, log_spool&,
