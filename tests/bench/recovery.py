@@ -21,13 +21,16 @@ TREES = {
 OPERATIONS = ["restart", "cold", "copy", "replay", "worst", "rewrite", "steady", "join", "backup", "verify", "restore", "recover"]
 # These run only if they are named, because they take minutes or add little.
 ON_REQUEST = {
-    ("250k", "Troupe"): {"cold", "verify", "replay", "worst", "rewrite", "steady", "recover"},
+    ("250k", "Troupe"): {"cold", "verify", "worst", "rewrite", "steady", "recover"},
     ("250k", "ZooKeeper"): {"cold", "replay", "steady"},
-    ("10m", "Troupe"): {"verify", "replay", "steady"},
+    ("10m", "Troupe"): {"verify", "steady"},
     ("10m", "ZooKeeper"): {"cold", "replay", "steady", "join"},
 }
-HEADER = ["tree", "operation", "time s", "CPU s", "peak MiB", "input MB", "plain read s", "ZooKeeper: time s", "CPU s", "peak MiB"]
-COLUMNS = {"Troupe": range(2, 7), "ZooKeeper": range(7, 10)}
+# The floor of an operation is the start that has the same log, plus `copy`.
+START_OF_FLOOR = {"rewrite": "worst", "join": "replay", "backup": "replay", "recover": "replay"}
+HEADER = ["tree", "operation", "time s", "floor s", "CPU s", "peak MiB", "input MB", "plain read s", "ZooKeeper: time s", "CPU s", "peak MiB"]
+TIME, FLOOR = 2, 3
+COLUMNS = {"Troupe": (TIME, 4, 5, 6, 7), "ZooKeeper": (8, 9, 10)}
 
 
 def arguments(words: list[str]) -> argparse.Namespace:
@@ -60,15 +63,25 @@ def cells(figures: Figures) -> list[str]:
     return [duration, *map(tables.text_of, (figures.cpu_s, figures.peak_mib, *read))]
 
 
+def floor_of(rows: dict[tuple[str, ...], list[str]], title: str, operation: str) -> str:
+    """Empty unless both of its parts have been measured."""
+    try:
+        return tables.text_of(sum(tables.number_of(rows[title, part][TIME]) for part in (START_OF_FLOOR[operation], "copy")))
+    except (KeyError, tables.Unreadable):
+        return ""
+
+
 def written(text: str, title: str, operation: str, server: str, new_cells: list[str], setup: str) -> str:
     """Other cells stay, if they are of the same releases and kind of CPU."""
     caption = tables.caption({title: setup})
     old = tables.contents(text, "recovery")
     lines = re.findall(r"(?m)^\| (.*) \|$", old) if old.endswith(caption) else []
-    rows = {tuple(row[:2]): row for row in (line.split(" | ") for line in lines)}
+    rows = {tuple(row[:2]): row for row in (line.split(" | ") for line in lines) if len(row) == len(HEADER)}
     row = rows.setdefault((title, operation), [title, operation] + [""] * (len(HEADER) - 2))
     for column, cell in zip(COLUMNS[server], new_cells):
         row[column] = cell
+    for key, one in rows.items():
+        one[FLOOR] = floor_of(rows, *key)
     order = [(tree.title, name) for tree in TREES.values() for name in OPERATIONS]
     return tables.replaced(text, "recovery", tables.table(HEADER, [rows[key] for key in order if key in rows]) + caption)
 
@@ -126,7 +139,7 @@ def main(words: list[str]) -> None:
     if run.how.write:
         tables.contents(tables.PAGE.read_text(), "recovery")  # fails before the measurement if the table has no place
     print(f"Measuring on {servers.this_setup(with_zookeeper=run.how.only != 'troupe')}.\n")
-    show(*HEADER[:2], "server", *HEADER[2:7], "elapsed s")
+    show(*HEADER[:2], "server", *(HEADER[column] for column in COLUMNS["Troupe"]), "elapsed s")
     with servers.Machine(1, with_zookeeper=False):
         for name in [name for name in run.how.names if name in TREES] or TREES:
             run.measure_tree(name)
