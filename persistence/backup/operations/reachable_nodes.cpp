@@ -60,6 +60,8 @@ const ensemble_survey& reachable_nodes::survey(const zab::membership& first) {
   // The source of an interrupted command has the newest data, and may still be rewriting it.
   const auto source_due_ms = env_.now_ms() + timeout_ms_ / 20;
   await("the end of a start, or of another recovery or restore", [&] {
+    // A port refuses at once, but the calls end only when that to a lost machine has timed out.
+    const auto asked_ms = env_.now_ms();
     describe_all(first);
     std::vector<node_id> busy;
     for (const auto& node : found_.states) {
@@ -69,7 +71,7 @@ const ensemble_survey& reachable_nodes::survey(const zab::membership& first) {
         busy.push_back(node.id);
     }
     for (const auto& [id, seen_ms] : seen_starting_ms_)
-      if (found_.absent.contains(id) && env_.now_ms() - seen_ms < start_gap_ms) busy.push_back(id);
+      if (found_.absent.contains(id) && asked_ms - seen_ms < start_gap_ms) busy.push_back(id);
     return busy;
   });
   return found_;
