@@ -37,6 +37,8 @@ class environment {
   virtual void request_resync() const {}
   /// Who belongs to the ensemble from now on: for the next start.
   virtual void note_members(const zab::membership&) const {}
+  /// The same for a node that is about to set its data aside. The log writer may still run, and its notes are ignored from now on.
+  virtual void note_final_members(const zab::membership&) const {}
   /// This node has entered its first epoch since its start: it is not new any more, nor are its files an older copy.
   virtual void note_epoch(zab::instance_id) const {}
   /// How far the voters have come: for the next start.

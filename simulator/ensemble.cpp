@@ -245,6 +245,9 @@ class ensemble::virtual_environment final : public environment {
   void note_members(const zab::membership& now) const override {
     watch().watching(node_, [&] { directory_.note_members(now); });
   }
+  void note_final_members(const zab::membership& now) const override {
+    watch().watching(node_, [&] { directory_.note_final_members(now); });
+  }
   zab::history_identity inherited_history() const override { return directory_.inherited_history(); }
   std::uint8_t wanted_voters() const override { return directory_.wanted_voters(); }
   void note_epoch(zab::instance_id instance) const override {

@@ -253,7 +253,7 @@ void broadcast_actor::dispatch() {
   stats_.accusations += e.accused.size();
   if (e.fatal) {
     if (e.set_aside && e.members) {  // The next start must know that there are others to fetch the data from.
-      env_.note_members(*e.members);
+      env_.note_final_members(*e.members);
       to_.supervisor.send(msg::members{*e.members});
     }
     if (e.resyncs) env_.request_resync();

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <mutex>
 
 #include "actors/environment.hpp"
 #include "base/resident_memory.hpp"
@@ -45,6 +46,12 @@ class system_environment final : public environment {
   void note_damage(persistence::damage what) const override { persistence::note_damage(data_dir_, what, medium_); }
   void request_resync() const override { medium_.replace(data_dir_ / persistence::resync_file, ""); }
   void note_members(const zab::membership& now) const override {
+    const std::scoped_lock lock(members_mutex_);
+    if (!has_final_members_) persistence::write_known_members(data_dir_, now, listed_, medium_);
+  }
+  void note_final_members(const zab::membership& now) const override {
+    const std::scoped_lock lock(members_mutex_);
+    has_final_members_ = true;
     persistence::write_known_members(data_dir_, now, listed_, medium_);
   }
   void note_epoch(zab::instance_id instance) const override {
@@ -74,6 +81,8 @@ class system_environment final : public environment {
   zab::membership listed_;
   persistence::medium& medium_;
   mutable persistence::commit_point_writer commit_point_;
+  mutable std::mutex members_mutex_;  ///< The log writer and the broadcast actor run on different threads.
+  mutable bool has_final_members_ = false;
 };
 
 }  // namespace troupe::actors
