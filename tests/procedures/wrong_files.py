@@ -75,8 +75,9 @@ class WrongFiles(StyledScenario):
         ensemble.wait_for_all()
         self.create(ensemble, "/app/before")
         ensemble.start(4)
-        for node in ensemble.nodes:
-            ensemble.server_log(node).wait_for("ensemble id mismatch")
+        # No client wrote to node 4, so it gives way to the first voter that it meets, and the others may never see its data.
+        ensemble.wait_for(lambda: ensemble.mode(4) == "observer", "node 4 has joined the voters")
+        ensemble.nodes = [1, 2, 3, 4]
         self.assert_children(ensemble, "/app", ["before"])
 
     def test_one_server_that_lists_itself_with_the_wildcard_becomes_three(self):
