@@ -37,7 +37,7 @@ caf::behavior peer_links::make_behavior() {
       [this](boxed<msg::peer_send>& m) { send_frames(*m); }, [this](boxed<msg::tick>& t) { on_tick(t->now_ms); },
       [this](boxed<msg::drop_link>& d) {
         auto& peer = peers_[d->peer];
-        if (peer.up) flush(*peer.up);  // the last word may say who leads next
+        if (peer.up) flush(*peer.up);  // The last message may tell the peer why.
         if (peer.up) drop(*peer.up, {});
       },
       [this](boxed<msg::ensemble_level>& m) { on_level(m->level); },
@@ -67,6 +67,8 @@ void peer_links::on_exit() {
   if (listener_.fd) loop_.unwatch(listener_.fd.get());
   listener_.close();
   handshakes_ = nullptr;
+  for (auto& [id, peer] : peers_)
+    if (peer.up) peer.up->flush();  // A leader that stops has just named its successor.
   for (auto& l : links_)
     if (l->fd) loop_.unwatch(l->fd.get());
   links_.clear();

@@ -92,7 +92,7 @@ struct election::impl {
            std::pair(candidacy.epoch, candidacy.zxid) > std::pair(said.epoch, said.zxid);
   }
 
-  /// The former leader closes its connections itself, so only the other nodes can tell that the target has failed or hangs.
+  /// The transfer ends the former leader's connections, so only the other nodes can tell that the target has failed or hangs.
   bool yields_to_target(std::int64_t now_ms) const {
     if (!transfer) return false;
     const auto waited_ms = now_ms - transfer->since_ms;

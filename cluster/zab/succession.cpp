@@ -46,8 +46,13 @@ void leader::finish_handing_over(effects& fx) {
   const auto last = self_.log.last();
   if (heir->acked != last || self_.log.committed() != last) return;
   const successor named{heir_, last};
-  for (auto& [id, learner] : learners_)
-    if (learner.up_to_date) self_.send(id, epoch_, named, fx);
+  for (auto& [id, learner] : learners_) {
+    if (!learner.up_to_date) continue;
+    self_.send(id, epoch_, named, fx);
+    // The learner closes the connection when it has read this, and is ignored until then. If this node closed it, a reset could
+    // discard the message, and the learner would run against the successor.
+    self_.links.reset(id);
+  }
   self_.heir = named;
   self_.end("node " + std::to_string(heir_) + " takes over leadership");
 }

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "change_of_members.hpp"
 #include "sim_ensemble.hpp"
 
@@ -126,23 +128,25 @@ TEST_CASE("a leader that is killed in the middle of a change leaves it done or n
 
 TEST_CASE("the lead goes to the node that is named, although another one has the larger id") {
   sim::ensemble e({});
-  e.until("there is a leader", [&] { return e.leader() != 0; });
+  const auto all_serve = [&] {
+    return std::ranges::none_of(
+        e.nodes(), [](const auto& entry) { return entry.second.up && entry.second.role == commit::role::looking; });
+  };
+  e.until("all nodes serve", all_serve);
+  REQUIRE(e.leader() == 3);
   e.submit(e.leader(), 5);
   e.settle();
   std::vector<node_id> targets;
-  SUBCASE("all voters run") { targets = {1, 2, 1, 3}; }
+  SUBCASE("all voters run") { targets = {1, 2, 1, 2, 1, 2, 1, 3}; }
   SUBCASE("the quorum needs the former leader") {
     e.crash(2);
     targets = {1, 3, 1};
   }
   for (const auto to : targets) {
-    // Its last word may be lost with the link: then somebody else is elected, and is asked again.
-    e.until("it leads", [&] {
-      for (auto& [id, n] : e.nodes())
-        if (n.up && n.role == commit::role::looking) return false;
-      if (e.leader() != to) e.hand_over(e.leader(), to);
-      return e.leader() == to;
-    });
+    const auto from = e.leader();
+    e.hand_over(from, to);
+    e.until("another node leads", [&] { return e.leader() != 0 && e.leader() != from && all_serve(); });
+    CHECK(e.leader() == to);
   }
 }
 
