@@ -248,6 +248,7 @@ class FullVolume(SmallVolumes):
         self.leave_free(0)
         self.assertIn("lock.mdb: cannot create", self.last_words(self.ensemble.spawn(1, subprocess.PIPE)))
 
+    @unittest.skipIf("TSAN_OPTIONS" in os.environ, "a node leaves SIGBUS to a sanitizer")
     def test_so_does_a_mapped_page_that_gets_no_block(self):
         self.start(1)
         self.ensemble.down()
