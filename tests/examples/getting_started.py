@@ -9,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from transcripts import blocks_of, local, pattern_of
+from transcripts import blocks_of, pattern_of
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests" / "ensemble"))
@@ -29,11 +29,10 @@ def steps_of(page):
 
 def with_ports(command, port):
     """A test may not take the default ports. Only the Python client is given the others: each command must find them itself."""
-    if command.startswith("/usr/bin/python3"):
-        return local(command, port)
     if command.startswith("troupe cli "):
         assert "--dir=ensemble" in command, f"this command would go to whatever owns port 2181: {command}"
     assert "2181" not in command, command
+    command = command.replace("CONNECT-STRING", ",".join(f"127.0.0.1:{port + node}" for node in range(3)))
     command = command.replace("troupe cli ", "troupe cli -waitforconnection ")
     return command.replace(" --set=", f" --base-port={port} --set=")
 

@@ -20,7 +20,7 @@ def shell_blocks():
 class Runbooks(ScheduledBackups):
     def run_line(self, line, into, zxid):
         ours = {"/etc/troupe/node.conf": self.ensemble.path(1, "node.conf"), "/var/lib/troupe": self.ensemble.data(1),
-                "/backups": self.repository, "DIR": self.ensemble.directory, "[NAME]": "", "127.0.0.1:2181": self.ensemble.host(1),
+                "/backups": self.repository, "DIR": self.ensemble.directory, "[NAME]": "",
                 "--server=...": f"--server={self.ensemble.host(1)}", "--into=...": f"--into={self.dir}/{into}",
                 "0x30000a1f2": hex(zxid), "10 minutes": "0 minutes", "troupe ": f"{harness.EXECUTABLE} "}
         line = re.sub("|".join(map(re.escape, ours)), lambda found: str(ours[found[0]]), line)
