@@ -214,7 +214,7 @@ class EnsembleCommands(harness.CommandTest):
             s.bind(("127.0.0.1", base))
             s.listen()
             result = harness.run("up", f"--dir={self.ensemble}", "--nodes=1", f"--base-port={base}")
-            self.assert_refused(result, f"127.0.0.1:{base} ('client-port') is in use")
+            self.assert_refused(result, f"127.0.0.1:{base} ('client-port') is in use", "--next-free")
             self.assertFalse(self.ensemble.exists())
             self.addCleanup(harness.run, "down", f"--dir={self.ensemble}")
             code, out, err = harness.run("up", f"--dir={self.ensemble}", "--nodes=1", f"--base-port={base}", "--next-free")

@@ -141,7 +141,7 @@ ensemble make_ensemble(const up_options& options) {
     planned = plan_ensemble(options.directory, plan);  // ends with a usage_error at the last port
     obstacles = obstacles_of(planned, 0);
   }
-  if (!obstacles.empty()) throw usage_error(obstacles);
+  if (!obstacles.empty()) throw usage_error(obstacles + "\nIf ports are in use, --next-free takes the next free ones");
   return create_ensemble(options.directory, plan);
 }
 
