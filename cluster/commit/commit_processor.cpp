@@ -184,7 +184,10 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
         parts.router.resume_waiting_for_memory(fx);  // before new requests take the room
         break;
       case request_batch::kind::alive:
-        if (auto* client = parts.connections.find(item.conn)) parts.sessions.touch(*client);
+        if (auto* client = parts.connections.find(item.conn)) {
+          parts.sessions.touch(*client);
+          parts.refused.on_paused(*client, fx);
+        }
         break;
     }
   }

@@ -38,6 +38,10 @@ void refused_writes::before_completion(std::uint64_t id, effects& fx) {
   if (client && client->refusal.since_ms) fail_first(*client, fx);
 }
 
+void refused_writes::on_paused(connection& client, effects& fx) {
+  if (client.refusal.since_ms) fail_first(client, fx);
+}
+
 void refused_writes::on_tick(effects& fx) {
   std::size_t waiting_count = 0;
   // Other work may spend the budget of every tick, so the first connection always gets its turn.

@@ -47,6 +47,8 @@ class refused_writes {
   /// Request `id` is about to be applied or answered. If it was on its way when an earlier write of its connection was refused, that
   /// write fails now, so that the reads between the two do not see the later one.
   void before_completion(std::uint64_t id, effects&);
+  /// The gateway has stopped reading the connection. Its write cannot wait, because unread requests may follow it.
+  void on_paused(connection&, effects&);
   void on_tick(effects&);
   /// Closes the connections, because a new leader does not know whether their sessions have moved to another node.
   void on_role_change(effects&);

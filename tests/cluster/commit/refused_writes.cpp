@@ -72,6 +72,17 @@ TEST_CASE_FIXTURE(full_disks,
   CHECK(e.db().find("/a") == nullptr);
 }
 
+TEST_CASE_FIXTURE(full_disks, "a refused write fails if the gateway has stopped reading its connection") {
+  refuse(c, "/a");
+  e.tick(100);
+  CHECK_FALSE(c.take().has_value());
+  e.item(2, request_batch::kind::alive, c.conn(), "");
+  CHECK(c.take().value().error() == commit::connection_loss);
+  CHECK_FALSE(c.ended());
+  make_room();
+  CHECK(e.db().find("/a") == nullptr);
+}
+
 TEST_CASE_FIXTURE(full_disks, "a large refused write fails at the next tick") {
   refuse(c, "/a", std::string(4096, 'x'));
   CHECK_FALSE(c.take().has_value());
