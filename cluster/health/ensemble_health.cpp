@@ -22,8 +22,9 @@ bool reports_tree_limit(const ensemble_health& now, node_id id) {
 
 bool lacks_space(const ensemble_health& now, const zab::membership& members) {
   const bool leader_is_low = now.of_leader.disk_space == state::critical;
-  if (leader_is_low && !now.can_transfer) return true;
-  // A follower that is still copying cannot relieve the leader, and keeps it from trimming its log.
+  // During a copy the leader's log only grows, and the next transfer of leadership may be a minute away.
+  if (leader_is_low && (!now.can_transfer || now.sends_checkpoint)) return true;
+  // A follower that is still catching up cannot relieve the leader.
   const bool needs_sync = leader_is_low && !now.expects_voters;
   bool any_is_low = leader_is_low;
   std::vector<node_id> with_space;

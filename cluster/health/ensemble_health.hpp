@@ -29,6 +29,7 @@ struct ensemble_health {
   std::uint8_t leader_priority = 0;
   zxid_t recently_committed = 0;  ///< about one ping interval ago
   member_memories memories{};
+  bool sends_checkpoint = false;  ///< a learner copies it, so the leader cannot trim its transaction log
 };
 
 /// Disk space is low if the voters that have space are not a quorum: a minority may fill up and stop. Memory is different,

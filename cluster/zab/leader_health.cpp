@@ -23,7 +23,8 @@ health::ensemble_health leader::health_of_voters() const {
       now.followers.push_back({id, learner.health, learner.up_to_date && !lagging_[id], learner.acked,
                                learner.leader_priority, std::ranges::none_of(learner.unreached, is_connected)});
   const auto is_copying = [](const auto& entry) { return entry.second.at == stage::copying; };
-  now.checkpoint_blocks_learner = self_.checkpoint_stalled && std::ranges::any_of(learners_, is_copying);
+  now.sends_checkpoint = std::ranges::any_of(learners_, is_copying);
+  now.checkpoint_blocks_learner = self_.checkpoint_stalled && now.sends_checkpoint;
   return now;
 }
 
@@ -123,6 +124,8 @@ void leader::review_health(std::int64_t now_ms, effects& fx) {
   expects_voters_ = now_ms - started_ms_ < self_.settings.sync_timeout_ms;
   if (phase_ != phase::serving || self_.ended || heir_ != 0) return;
   end_costly_copy(fx);
+  // An interrupted copy holds the checkpoint back too, and its learner may never return.
+  if (self_.own_health.disk_space == health::state::critical) self_.checkpoints.give_up(now_ms, fx);
   end_futile_retention(now_ms, fx);
   announce_write_limits(fx);
   if (!self_.members.settled()) return;

@@ -184,6 +184,7 @@ TEST_CASE_FIXTURE(three_voters, "space is low only if the voters that have space
   SUBCASE("a follower does not report its health") { follower(2).health.reset(); }
   SUBCASE("a follower is not in sync") { follower(2).in_sync = false; }
   SUBCASE("the leader cannot transfer") { now.can_transfer = false; }
+  SUBCASE("a learner copies the leader's checkpoint") { now.sends_checkpoint = true; }
   CHECK(space_low());
 }
 

@@ -546,6 +546,25 @@ TEST_CASE("a leader whose disk fills up during a copy releases its checkpoint") 
   CHECK(n.fx.snapshot_reads.back().close);
 }
 
+TEST_CASE("a leader with a nearly full disk does not keep its checkpoint for a learner that has left") {
+  node n(1, 5, {1, 1, make_zxid(1, 100), make_zxid(1, 100)});
+  gather(n);
+  for (node_id id : {2, 3}) n.hear(id, 2, ack_epoch{1, make_zxid(1, 100)});
+  n.disk();
+  for (node_id id : {2, 3}) n.hear(id, 2, ack_new_leader{});
+  n.hear(4, 2, ack_epoch{1, make_zxid(1, 1)});
+  needs_snapshot(n);
+  n.peer.on_snapshot_chunk(4, {make_zxid(1, 100), 0, false, shared_bytes::copy_of("first")}, n.now_ms, n.fx);
+  n.hear(4, 2, snap_ack{0});
+  n.unlink(4);
+  n.peer.tick(n.now_ms, n.fx);
+  const auto is_released = [&] { return !n.fx.snapshot_reads.empty() && n.fx.snapshot_reads.back().close; };
+  CHECK_FALSE(is_released());
+  n.peer.on_resources({.disk_space = health::state::critical}, known_level);
+  n.peer.tick(n.now_ms, n.fx);
+  CHECK(is_released());
+}
+
 TEST_CASE("a leader keeps its log back to a copied checkpoint only for a learner that gains on the writes") {
   const auto checkpoint = make_zxid(1, 100);
   const auto large = shared_bytes::copy_of(std::string(zab_settings{}.chunk_bytes, 'x'));
