@@ -442,6 +442,7 @@ class WithoutQuorum(harness.EnsembleTest):
 
     def test_a_node_that_only_reads_says_so_and_shows_its_tree(self):
         self.ensemble.wait_for_all()
+        self.place(self.client(1))  # A node without any transaction serves no read-only client.
         self.ensemble.kill(2)
         self.ensemble.kill(3)
         harness.wait_until(lambda: harness.four_letter_word(self.ensemble.address(1), "isro") == "ro", "the node only reads")

@@ -113,6 +113,7 @@ class WithoutLeader(harness.EnsembleTest):
 
     def test_a_node_that_has_never_had_a_leader_answers_a_large_request(self):
         self.ensemble.wait_for_all()
+        self.place(self.client(1))  # A node without any transaction serves no read-only client.
         for node in self.ensemble.nodes:
             self.ensemble.kill(node)
         self.ensemble.restart(1)

@@ -50,6 +50,7 @@ class ForOneConnection(harness.EnsembleTest):
                 reader.request(raw_client.GET_DATA, raw_client.path_and_watch("/"))
 
     def test_a_node_without_a_quorum_refuses_the_read(self):
+        self.place(self.client(self.leader))  # A node without any transaction serves no read-only client.
         for node in self.followers:
             self.ensemble.kill(node)
             self.addCleanup(self.ensemble.restart, node)
