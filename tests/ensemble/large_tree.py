@@ -26,6 +26,7 @@ PER_MULTI = 100
 MEMORY_MIB = 256
 ZNODE_BYTES = 120  # without its value
 PRIME = 7919
+MAX_CHEAP_MULTIS = 8
 DEADLINE_S = 180
 
 
@@ -147,6 +148,9 @@ class LargeTree(unittest.TestCase):
 
     def test_a_node_that_is_35_percent_full_and_so_has_the_longest_log(self):
         self.start(0.35, 400)
+        # On a busy machine many updates of one znode can follow the checkpoint. The next one is then cheap, and begins early.
+        while self.zxid - self.nodes.fresh_metrics(VOTER)["checkpoint_zxid"] > MAX_CHEAP_MULTIS:
+            self.take_checkpoint()
         self.assertGreater(self.check_memory(), 400, "the checkpoint did not wait for a long log")
 
     def test_a_process_that_has_mapped_the_checkpoint_keeps_it_across_a_rewrite(self):
