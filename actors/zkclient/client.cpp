@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/io/tls_client.hpp"
+#include "base/clock.hpp"
 #include "base/text.hpp"
 #include "schema/limit_errors.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -33,6 +34,10 @@ std::vector<std::string> split(const std::string& list) {
 }
 
 void empty_body(jute::writer&) {}
+
+std::string no_reply_text(const client_options& options) {
+  return "does not answer: no reply in " + std::to_string(options.reply_timeout_s) + " s";
+}
 
 /// Handlers refer to their callers' variables, which an exception destroys. The replies must still be consumed.
 void discard_handlers(std::deque<client::answer>& waiting) {
@@ -95,9 +100,8 @@ void client::lose(const socket_error& failure) {
 }
 
 void client::adopt(unique_fd socket) {
-  const auto silence = "does not answer: no reply in " + std::to_string(options_.reply_timeout_s) + " s";
-  socket_.emplace(std::move(socket),
-                  connection::wait_limit{options_.reply_timeout_s * 1000, silence, INT64_MAX, options_.interrupted});
+  socket_.emplace(std::move(socket), connection::wait_limit{options_.reply_timeout_s * std::int64_t{1000},
+                                                            no_reply_text(options_), INT64_MAX, options_.interrupted});
 }
 
 void client::connect(const std::string& server) try {
@@ -142,6 +146,7 @@ void client::open_session() {
   log_in(options_.sasl, host_, [this](const std::string& token) { return exchange_sasl_token(token); });
   for (const auto& one : options_.identities)
     if (!add_identity(one)) throw std::runtime_error(server_ + ": refuses an identity of scheme " + one.scheme);
+  logged_in_ = true;
 }
 
 std::string client::exchange_sasl_token(const std::string& token) {
@@ -211,6 +216,22 @@ bool client::has_frame() const {
   return in.ok();
 }
 
+// An idle server of ZooKeeper 3.8.0 can leave a request unprocessed until the next one arrives (ZOOKEEPER-4537). ZooKeeper's own
+// clients get past that with their pings, so a late reply causes one ping. The ping's reply restarts the timeout, like any input.
+// It replaces the keep-alive that Troupe sends to a slowed client after 12 s, so an earlier ping would shorten that client's wait.
+void client::ping_if_reply_is_late() try {
+  if (!logged_in_) return;  // A server that enforces a login would end the session.
+  if (waiting_.empty() || pinged_for_reply_ || taken_ != received_.size()) return;
+  const auto timeout_ms = options_.reply_timeout_s * std::int64_t{1000};
+  const auto end_ms = steady_clock_ms() + timeout_ms;
+  if (connected().await_input(end_ms - timeout_ms / 5)) return;
+  pinged_for_reply_ = true;
+  send_ping();
+  if (!connected().await_input(end_ms)) lose(no_reply_text(options_));
+} catch (const socket_error& e) {
+  lose(e);
+}
+
 std::string client::read_frame() {
   while (!has_frame()) receive();
   jute::reader in(std::string_view(received_).substr(taken_));
@@ -221,6 +242,7 @@ std::string client::read_frame() {
 
 void client::take_frame() {
   flush();
+  ping_if_reply_is_late();
   const auto frame = read_frame();
   jute::reader in(frame);
   const auto xid = in.i32();
@@ -243,6 +265,7 @@ void client::take_frame() {
   }
   if (xid == zk::xid_auth) return identity_answers_.push_back(error);
   if (waiting_.empty()) lose("sent a reply that matches no request");
+  pinged_for_reply_ = false;
   const auto take = std::move(waiting_.front());
   waiting_.pop_front();
   try {

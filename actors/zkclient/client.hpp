@@ -131,6 +131,7 @@ class client {
   void flush();
   void receive();
   bool has_frame() const;
+  void ping_if_reply_is_late();
   std::string read_frame();
   void take_frame();
 
@@ -145,6 +146,8 @@ class client {
   std::deque<answer> waiting_;
   std::deque<zk::err> identity_answers_;
   std::size_t unanswered_pings_ = 0;
+  bool pinged_for_reply_ = false;  ///< for the oldest request in `waiting_`
+  bool logged_in_ = false;
   bool had_event_ = false;
   clock::time_point last_sent_{}, last_heard_{};
 };

@@ -14,16 +14,20 @@ namespace troupe::zkclient {
 
 namespace {
 
-void await_socket(int fd, short events, const connection::wait_limit& limit) {
-  const auto end_ms = std::min(limit.deadline_ms, steady_clock_ms() + limit.timeout_ms);
+bool is_ready_before(int fd, short events, const connection::wait_limit& limit, std::int64_t end_ms) {
   for (auto now_ms = steady_clock_ms(); now_ms < end_ms; now_ms = steady_clock_ms()) {
     pollfd watched{fd, events, 0};
     const int ready = ::poll(&watched, 1, static_cast<int>(end_ms - now_ms));
-    if (ready > 0) return;
+    if (ready > 0) return true;
     if (ready < 0 && errno != EINTR) throw socket_error(std::strerror(errno));
     if (ready < 0 && limit.interrupted && limit.interrupted()) throw socket_error("interrupted", EINTR);
   }
-  throw socket_error(limit.error, ETIMEDOUT);
+  return false;
+}
+
+void await_socket(int fd, short events, const connection::wait_limit& limit) {
+  const auto end_ms = std::min(limit.deadline_ms, steady_clock_ms() + limit.timeout_ms);
+  if (!is_ready_before(fd, events, limit, end_ms)) throw socket_error(limit.error, ETIMEDOUT);
 }
 
 }  // namespace
@@ -82,6 +86,10 @@ void connection::send(std::string_view bytes) {
       throw socket_error(tls_ && errno == EPROTO ? tls_->trouble()
                                                  : std::string("the connection broke: ") + std::strerror(errno));
   }
+}
+
+bool connection::await_input(std::int64_t end_ms) const {
+  return has_more() || is_ready_before(fd(), POLLIN, limit_, end_ms);
 }
 
 std::size_t connection::receive(char* to, std::size_t size) {

@@ -36,6 +36,8 @@ class connection {
   void send(std::string_view);
   /// Returns 0 if the other end has closed the connection.
   std::size_t receive(char* to, std::size_t size);
+  /// Waits for input, or for the end of the connection. Returns false if the steady clock reaches `end_ms` first.
+  bool await_input(std::int64_t end_ms) const;
   /// There is input that polling `fd` would not show.
   bool has_more() const { return tls_ && tls_->has_more(); }
   int fd() const { return socket_.get(); }
