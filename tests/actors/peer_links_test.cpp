@@ -4,9 +4,12 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
+#include <condition_variable>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <mutex>
+#include <utility>
 
 #include "actors/peer/hello.hpp"
 #include "actors/peer/secret.hpp"
@@ -20,52 +23,63 @@ namespace {
 
 /// What an election or broadcast actor was told.
 struct heard {
-  std::mutex mutex;
-  std::condition_variable changed;
   std::vector<std::string> frames;
   std::vector<shared_bytes> kept;
   std::vector<std::pair<node_id, bool>> states;
   bool aligned = true;
   node_id receiving_from = 0;
   std::uint64_t longest_send_queue_bytes = 0;
+};
+
+/// The loop's thread writes while the test reads, so all access takes the lock.
+class recorder {
+ public:
   template <class F>
-  void wait(F f) {
-    std::unique_lock lock(mutex);
-    changed.wait(lock, [&] { return f(*this); });
+  void record(F change) {
+    const std::lock_guard lock(mutex_);
+    change(heard_);
+    changed_.notify_all();
   }
+  template <class F>
+  void wait(F condition) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return condition(std::as_const(heard_)); });
+  }
+  heard so_far() {
+    const std::lock_guard lock(mutex_);
+    return heard_;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  heard heard_;
 };
 
 struct listener_stub {
   static constexpr const char* name = "listener stub";
-  listener_stub(io::pinned_actor*, heard* h) : heard_(h) {}
+  listener_stub(io::pinned_actor*, recorder* to) : recorder_(to) {}
   caf::behavior make_behavior() {
     return {unbox(
         [this](boxed<msg::peer_frames>& m) {
-          std::lock_guard lock(heard_->mutex);
-          for (auto& f : m->list) {
-            heard_->aligned = heard_->aligned && f.body.aligned();
-            heard_->frames.emplace_back(f.body.view());
-            heard_->kept.push_back(f.body);
-          }
-          heard_->changed.notify_all();
+          recorder_->record([&](heard& h) {
+            for (auto& f : m->list) {
+              h.aligned = h.aligned && f.body.aligned();
+              h.frames.emplace_back(f.body.view());
+              h.kept.push_back(f.body);
+            }
+          });
         },
         [this](boxed<msg::link_state>& s) {
-          std::lock_guard lock(heard_->mutex);
-          heard_->states.emplace_back(s->peer, s->up);
-          heard_->changed.notify_all();
+          recorder_->record([&](heard& h) { h.states.emplace_back(s->peer, s->up); });
         },
         [this](boxed<msg::send_queue>& queue) {
-          std::lock_guard lock(heard_->mutex);
-          heard_->longest_send_queue_bytes = std::max(heard_->longest_send_queue_bytes, queue->bytes);
-          heard_->changed.notify_all();
+          recorder_->record(
+              [&](heard& h) { h.longest_send_queue_bytes = std::max(h.longest_send_queue_bytes, queue->bytes); });
         },
-        [this](boxed<msg::receiving>& r) {
-          std::lock_guard lock(heard_->mutex);
-          heard_->receiving_from = r->peer;
-          heard_->changed.notify_all();
-        })};
+        [this](boxed<msg::receiving>& r) { recorder_->record([&](heard& h) { h.receiving_from = r->peer; }); })};
   }
-  heard* heard_;
+  recorder* recorder_;
 };
 
 /// Knows every name once; then it has no answer, or says nothing for ever.
@@ -102,7 +116,7 @@ struct node_end {
   }
   loop_fixture& fixture;
   node_stats stats;
-  heard elections, broadcasts;
+  recorder elections, broadcasts;
   caf::actor links, election, broadcast;
 };
 
@@ -210,13 +224,14 @@ TEST_CASE("two nodes link up, and each hears the other's frames in order, aligne
   }
   for (auto* h : {&p.one->broadcasts, &p.two->elections}) {
     h->wait([](auto& h) { return h.frames.size() == count; });
+    const auto all = h->so_far();
     bool in_order = true;
     for (std::size_t i = 0; i < count; ++i)
-      in_order = in_order && h->frames[i] == text_of(i) && h->kept[i].view() == text_of(i);
+      in_order = in_order && all.frames[i] == text_of(i) && all.kept[i].view() == text_of(i);
     CHECK(in_order);
-    CHECK(h->aligned);
+    CHECK(all.aligned);
   }
-  CHECK(p.one->elections.frames.empty());
+  CHECK(p.one->elections.so_far().frames.empty());
 }
 
 TEST_CASE("frames larger than a receive buffer arrive whole, and slices that are kept are never written over") {
@@ -227,7 +242,8 @@ TEST_CASE("frames larger than a receive buffer arrive whole, and slices that are
     p.two->send(1, msg::channel::zab, sent.back());
   }
   p.one->broadcasts.wait([](auto& h) { return h.frames.size() == 40; });
-  for (std::size_t i = 0; i < 40; ++i) CHECK(p.one->broadcasts.kept[i].view() == sent[i]);
+  const auto kept = p.one->broadcasts.so_far().kept;
+  for (std::size_t i = 0; i < 40; ++i) CHECK(kept[i].view() == sent[i]);
 }
 
 TEST_CASE("a node that is alone has links without a listener") {
@@ -247,10 +263,10 @@ TEST_CASE("a frame over the limit cuts the link, which comes back") {
   pair_of_nodes p("127.0.0.1", 1 << 20);
   p.two->send(1, msg::channel::zab, std::string((1 << 20) + 8, 'x'));
   p.two->broadcasts.wait([](auto& h) { return h.states.size() == 3; });
-  CHECK(p.two->broadcasts.states[1] == std::pair<node_id, bool>{1, false});
-  CHECK(p.two->broadcasts.states[2] == std::pair<node_id, bool>{1, true});
+  CHECK(p.two->broadcasts.so_far().states[1] == std::pair<node_id, bool>{1, false});
+  CHECK(p.two->broadcasts.so_far().states[2] == std::pair<node_id, bool>{1, true});
   p.one->broadcasts.wait([](auto& h) { return h.states.size() == 3; });
-  CHECK(p.one->broadcasts.frames.empty());
+  CHECK(p.one->broadcasts.so_far().frames.empty());
 }
 
 TEST_CASE("a link that is dropped on request is reported to both ends, and comes back") {
@@ -260,7 +276,7 @@ TEST_CASE("a link that is dropped on request is reported to both ends, and comes
     h->wait([](auto& h) { return h.states.size() == 3 && h.states[2].second; });
   p.two->send(1, msg::channel::zab, text_of(7));
   p.one->broadcasts.wait([](auto& h) { return h.frames.size() == 1; });
-  CHECK(p.one->broadcasts.frames[0] == text_of(7));
+  CHECK(p.one->broadcasts.so_far().frames[0] == text_of(7));
 }
 
 TEST_CASE("a node that starts later is dialled again until it answers") {
@@ -384,10 +400,7 @@ TEST_CASE("all addresses of a peer's name are tried, in turn") {
   const auto of_one = options_of(1, {{1, "127.0.0.1", l1.port}, {2, "", 0}});
   node_end two(f, of_two, std::move(l2));
   node_end one(f, of_one, std::move(l1));
-  auto up = [&] {
-    std::lock_guard lock(two.broadcasts.mutex);
-    return is_up(two.broadcasts);
-  };
+  auto up = [&] { return is_up(two.broadcasts.so_far()); };
   for (int i = 0; i < 10'000 && !up(); ++i) {
     caf::anon_send(two.links, box(io::resolved(both)));
     f.on_loop([] {});
@@ -415,7 +428,7 @@ TEST_CASE("a newer link of a peer takes the place of the older one: down, then u
   auto first = n.linked();
   auto second = n.linked();
   n.node->broadcasts.wait([](auto& h) { return h.states.size() == 3; });
-  CHECK(n.node->broadcasts.states == std::vector<std::pair<node_id, bool>>{{2, true}, {2, false}, {2, true}});
+  CHECK(n.node->broadcasts.so_far().states == std::vector<std::pair<node_id, bool>>{{2, true}, {2, false}, {2, true}});
   second.send(raw(4, "8 bytes."));
   n.node->broadcasts.wait([](auto& h) { return h.frames.size() == 1; });
   first.read_all();  // ends: the node has closed it
@@ -434,7 +447,7 @@ TEST_CASE("whoever does not speak our language on the peer port is cut off, and 
   }
   n.f.on_loop([] {});
   CHECK(n.node->stats.links_refused == 11);
-  CHECK(n.node->elections.states.empty());
+  CHECK(n.node->elections.so_far().states.empty());
 }
 
 TEST_CASE("garbage on a link that is up cuts it after the frames before it were heard") {
@@ -445,7 +458,7 @@ TEST_CASE("garbage on a link that is up cuts it after the frames before it were 
     c.send(raw(4, "8 bytes.") + garbage);
     c.read_all();
     n.node->broadcasts.wait([](auto& h) { return h.states.size() == 2; });
-    CHECK(n.node->broadcasts.frames == std::vector<std::string>{"8 bytes."});
+    CHECK(n.node->broadcasts.so_far().frames == std::vector<std::string>{"8 bytes."});
   }
 }
 
@@ -454,7 +467,7 @@ TEST_CASE("a Hello that comes byte by byte is a Hello") {
   client c(n.port);
   for (char b : node_alone::hello()) c.send({&b, 1});
   n.node->elections.wait(is_up);
-  CHECK(n.node->elections.states.back().first == 2);
+  CHECK(n.node->elections.so_far().states.back().first == 2);
 }
 
 TEST_CASE("a frame that takes long to arrive is heard of before it is whole") {
@@ -463,14 +476,11 @@ TEST_CASE("a frame that takes long to arrive is heard of before it is whole") {
   node_alone n(o);
   auto c = n.linked();
   auto& h = n.node->broadcasts;
-  auto heard_of = [&] {
-    std::lock_guard lock(h.mutex);
-    return h.receiving_from;
-  };
   auto frame = raw(4, std::string(8 << 20, 'x'));
-  for (std::size_t at = 0; at + 8 < frame.size() && !heard_of(); at += 8) c.send(frame.substr(at, 8));
+  for (std::size_t at = 0; at + 8 < frame.size() && h.so_far().receiving_from == 0; at += 8)
+    c.send(frame.substr(at, 8));
   h.wait([](auto& x) { return x.receiving_from == 2; });
-  CHECK(h.frames.empty());
+  CHECK(h.so_far().frames.empty());
 }
 
 TEST_CASE("a link that has nothing to carry gets heartbeats") {
@@ -496,7 +506,7 @@ TEST_CASE("a silent link is closed") {
   c.send(node_alone::hello());
   c.read_all();  // until the node closes
   n.node->broadcasts.wait([](auto& h) { return h.states.size() == 2; });
-  CHECK_FALSE(n.node->broadcasts.states[1].second);
+  CHECK_FALSE(n.node->broadcasts.so_far().states[1].second);
 }
 
 TEST_CASE("who connects and says nothing is cut off, and does not keep peers out, however many do so") {
@@ -522,7 +532,7 @@ TEST_CASE("a peer that does not read is cut off when too much waits for it") {
   auto c = n.linked();
   for (int i = 0; i < 64; ++i) n.node->send(2, msg::channel::zab, std::string(1 << 20, 'x'));
   n.node->broadcasts.wait([](auto& h) { return h.states.size() == 2; });
-  CHECK_FALSE(n.node->broadcasts.states[1].second);
+  CHECK_FALSE(n.node->broadcasts.so_far().states[1].second);
 }
 
 TEST_CASE("one large frame does not count for the length of a send queue") {
@@ -537,8 +547,7 @@ TEST_CASE("one large frame does not count for the length of a send queue") {
     leader.node->send(2, msg::channel::zab, std::string(bytes, 'x'));
   caf::anon_send(leader.node->links, box(msg::tick{io::io_thread::clock_us() / 1000}));
   told.wait([](auto& now) { return now.longest_send_queue_bytes != 0; });
-  const std::lock_guard lock(told.mutex);
-  CHECK(told.longest_send_queue_bytes < 12 * mib);
+  CHECK(told.so_far().longest_send_queue_bytes < 12 * mib);
 }
 
 TEST_CASE("a peer whose release is too old for the ensemble is refused, and told the ensemble's level") {
@@ -557,7 +566,7 @@ TEST_CASE("a peer whose release is too old for the ensemble is refused, and told
   auto said = peer::check_hello(options_of(2, {{1, "", 0}, {2, "", 0}}), shared_bytes::copy_of(body));
   CHECK(said.ensemble == 2);
   CHECK(c.read(1).empty());  // and cut off
-  CHECK(n.node->elections.states.empty());
+  CHECK(n.node->elections.so_far().states.empty());
 }
 
 TEST_CASE("a peer that is too old is cut off when the ensemble's level rises") {
@@ -583,7 +592,7 @@ TEST_CASE("a node without the ensemble's secret, or with another one, is not lin
   // Here node 2 is who refuses: node 1, which has no secret, takes each link for good until it is gone.
   pair_with_secrets p(none, right);
   p.one->elections.wait([](auto& h) { return h.states.size() > 4; });
-  CHECK(p.two->elections.states.empty());
+  CHECK(p.two->elections.so_far().states.empty());
 }
 
 TEST_CASE("while the nodes are given a secret, one after the other, those with and without link up") {
@@ -623,7 +632,7 @@ TEST_CASE("a stranger is not let in by what he has heard or been told, and never
   SUBCASE("none") { answer(second, {}); }
   SUBCASE("frames without a proof") { second.send(raw(4, std::string(8, 'x'))); }
   CHECK(second.read(1).empty());
-  CHECK(n.node->elections.states.empty());
+  CHECK(n.node->elections.so_far().states.empty());
   answer(first, right);
   n.node->elections.wait(is_up);
 }
