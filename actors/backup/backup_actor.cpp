@@ -59,6 +59,12 @@ caf::behavior backup_actor::make_behavior() {
                         });
 }
 
+/// The supervisor waits for this. The destructor would run only after the last archiving has started another process.
+void backup_actor::on_exit() {
+  process_.reset();
+  probe_.end();
+}
+
 void backup_actor::on_progress(const msg::progress& now) {
   read_reports();
   read_keys();

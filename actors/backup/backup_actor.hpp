@@ -2,7 +2,7 @@
 /// The backup actor: the shell around backup::coordinator. It runs on its own thread, on every node that has the key `backup`.
 ///
 /// Owns    the coordinator, the file DATA-DIR/archive, the repository probe, and the backup process while this node has the assignment
-/// It exits with the node. The backup process exits when its standard input ends.
+/// It exits with the node, after its processes. If the node dies, they exit because their standard input ends.
 /// Invariants: at most one backup process works, because it empties DATA-DIR/spool.
 
 #include <optional>
@@ -28,6 +28,7 @@ class backup_actor : public isolated_actor<backup_inbox, backup_recipients> {
  public:
   backup_actor(caf::actor_config&, node_config, bool starts_empty, const environment&, backup_stats&);
   caf::behavior make_behavior() override;
+  void on_exit() override;
 
  private:
   void on_progress(const msg::progress&);

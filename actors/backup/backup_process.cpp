@@ -1,13 +1,17 @@
 #include "actors/backup/backup_process.hpp"
 
 #include <fcntl.h>
+#include <spdlog/spdlog.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <system_error>
+#include <thread>
 
+#include "actors/backup/backup_service.hpp"
 #include "actors/config/memory_limit.hpp"
 #include "base/bundle.hpp"
 #include "base/child_process.hpp"
@@ -55,6 +59,22 @@ backup_process::backup_process(const node_config& config, purpose wanted) {
   for (const int end : {to_process_.get(), from_process_.get()}) ::fcntl(end, F_SETFL, O_NONBLOCK);
 }
 
+backup_process::~backup_process() {
+  stop();
+  // SIGKILL would leave the commands of the repository running.
+  const auto deadline = std::chrono::steady_clock::now() + backup_service::exit_timeout + std::chrono::seconds(1);
+  while (!is_reaped_ && !reap()) {
+    if (std::chrono::steady_clock::now() > deadline) {
+      spdlog::warn(
+          fmt::format("backup: stopping before the backup process {} has ended; wait for its end before you copy the "
+                      "data directory",
+                      id_));
+      return;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  }
+}
+
 void backup_process::send(const backup::work_order& order) {
   if (to_process_) backup_service::write_frame(to_process_.get(), backup::encode(order));
 }
@@ -71,10 +91,13 @@ void backup_process::stop() {
   from_process_.reset();
 }
 
-std::optional<std::string> backup_process::reap() const {
+std::optional<std::string> backup_process::reap() {
   int status = 0;
-  if (::waitpid(id_, &status, WNOHANG) != id_) return std::nullopt;
-  return exit_status_text(status);
+  const auto found = ::waitpid(id_, &status, WNOHANG);
+  if (found == 0) return std::nullopt;
+  is_reaped_ = true;
+  // The kernel discards the status if the node has inherited that SIGCHLD is ignored.
+  return found == id_ ? exit_status_text(status) : "an unknown status";
 }
 
 }  // namespace troupe::actors

@@ -1,5 +1,5 @@
 #pragma once
-/// The node's end of one backup process (backup_service.hpp). No method waits for the process.
+/// The node's end of one backup process (backup_service.hpp). Only the destructor waits for the process.
 
 #include <sys/types.h>
 
@@ -20,6 +20,10 @@ class backup_process {
 
   /// Throws std::system_error if the process cannot be started.
   explicit backup_process(const node_config&, purpose = purpose::work);
+  /// Stops a process that has not been reaped, and waits a few seconds for it, because it removes files from the data directory.
+  ~backup_process();
+  backup_process(const backup_process&) = delete;
+  backup_process& operator=(const backup_process&) = delete;
 
   /// The order is dropped if the pipe is full. The next one says the same or more.
   void send(const backup::work_order&);
@@ -29,10 +33,11 @@ class backup_process {
   void stop();
   bool stopping() const { return !to_process_; }
   /// How the process has ended; nothing while it runs.
-  std::optional<std::string> reap() const;
+  std::optional<std::string> reap();
 
  private:
   pid_t id_ = 0;
+  bool is_reaped_ = false;
   unique_fd to_process_;
   unique_fd from_process_;
   backup_service::frame_buffer received_;

@@ -29,8 +29,6 @@ namespace troupe::backup_service {
 
 namespace {
 
-constexpr auto exit_timeout = std::chrono::seconds(2);
-
 /// Linux lets even a process of low priority finish its time slice, of milliseconds, before a thread of the node that has woken up.
 /// So this one takes the processor from nobody when it wakes, and asks for the shortest slices, which Linux has since 6.12.
 void take_short_slices() {

@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <chrono>
+#include <optional>
 #include <stdexcept>
 #include <thread>
 
@@ -16,9 +17,8 @@ namespace {
 /// Below the 10 seconds after which Docker kills a container.
 constexpr std::chrono::seconds last_archiving_timeout{7};
 
-backup::archive_state run_last_process(const node_config& config, const backup::work_order& order) {
+backup::archive_state run_last_process(backup_process& process, const backup::work_order& order) {
   auto state = order.known;
-  backup_process process(config);
   const auto deadline = std::chrono::steady_clock::now() + last_archiving_timeout;
   for (bool ended = false; !ended;) {
     if (std::chrono::steady_clock::now() > deadline) throw std::runtime_error("the repository is too slow");
@@ -41,8 +41,9 @@ void archive_last_transactions(const node_config& config, const backup::archive_
   if (known.repository_id == 0 || applied <= known.archived) return;
   backup::work_order order{.committed = applied, .known = known, .node_stopped = true};
   order.known.consecutive_failures = 0;
+  std::optional<backup_process> process;  // The warning must not wait for the end of a process that hangs.
   try {
-    const auto state = run_last_process(config, order);
+    const auto state = run_last_process(process.emplace(config), order);
     if (state.archived < applied) throw std::runtime_error("the recovery point is " + to_hex(state.archived));
     spdlog::info("backup: the transaction log is archived up to " + to_hex(state.archived));
   } catch (const std::exception& e) {

@@ -12,6 +12,8 @@ class repository_probe {
   /// Never waits. `repository_id`: see coordinator::repository_to_probe.
   void advance(std::uint64_t repository_id, std::int64_t now_ms);
   bool has_failed() const { return has_failed_; }
+  /// Waits for the process of a check in progress.
+  void end() { process_.reset(); }
 
  private:
   void start(std::int64_t now_ms);

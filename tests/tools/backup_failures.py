@@ -262,6 +262,10 @@ class GracefulStop(ScheduledBackups):
         for node in nodes:
             self.ensemble.signal(node, signal.SIGTERM)
         self.wait_until("their end", lambda: not any(self.ensemble.runs(node) for node in nodes))
+        self.assertEqual([pid for node in nodes for pid in self.backup_processes(node)], [])
+
+    def backup_processes(self, node):
+        return harness.processes_of(self.ensemble.path(node), "serve")
 
     def assert_archived(self, path):
         self.assertIn(path, self.ensemble.tool("tree", f"--repository={self.repository}"), self.ensemble.server_log().tail())
@@ -291,6 +295,23 @@ class GracefulStop(ScheduledBackups):
         self.stop(second)
         self.stop(leader)
         self.assert_archived("/last")
+
+    def test_leaves_no_temporary_files_of_a_running_command(self):
+        waits = self.dir / "waits"
+        self.start(place=f'put = "seq 2000 | xargs touch; touch {waits}; sleep 600", get = "false", list = "true", remove = "true"')
+        self.client()
+        self.wait_until("the upload", waits.exists)
+        self.stop(1)
+        self.assertEqual(list(pathlib.Path(self.ensemble.data(1), "spool").iterdir()), [])
+
+    def test_names_a_backup_process_that_does_not_end(self):
+        self.start()
+        self.archive(self.client())
+        [frozen] = self.backup_processes(1)
+        os.kill(frozen, signal.SIGSTOP)
+        self.ensemble.signal(1, signal.SIGTERM)
+        self.wait_until("the node has stopped", lambda: not self.ensemble.runs(1))
+        self.assertIn(f"stopping before the backup process {frozen} has ended", self.ensemble.server_log().tail())
 
 
 class Commands(ScheduledBackups):
