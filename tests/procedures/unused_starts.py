@@ -17,6 +17,17 @@ def write_data(client):
 
 
 class UnusedStarts(LoneStartScenario):
+    def single_server_with_edited_file(self):
+        """Node 1 runs alone, and has not yet read the file that lists all three nodes."""
+        ensemble = self.machines("standaloneEnabled=false\n")
+        ensemble.nodes = [1]
+        ensemble.reset_configuration()
+        ensemble.up()
+        self.create(ensemble, "/app/before")
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration()
+        return ensemble
+
     def grow_unused_machine(self, ensemble, unused, empty):
         self.boot_listed_alone(ensemble, unused)
         ensemble.start(unused, empty)
@@ -47,14 +58,22 @@ class UnusedStarts(LoneStartScenario):
 
     @unittest.skipUnless(IS_TROUPE, "ZooKeeper has no reload")
     def test_a_single_server_is_reloaded_after_such_a_machine_has_grown_by_the_empty_one(self):
-        ensemble = self.machines("standaloneEnabled=false\n")
-        ensemble.nodes = [1]
-        ensemble.reset_configuration()
-        ensemble.up()
-        self.create(ensemble, "/app/before")
-        ensemble.nodes = [1, 2, 3]
-        ensemble.reset_configuration()
+        ensemble = self.single_server_with_edited_file()
+        ensemble.signal(signal.SIGSTOP, 1)  # The empty node would join node 1 if that answered first.
         self.grow_unused_machine(ensemble, 3, 2)
+        ensemble.signal(signal.SIGCONT, 1)
+        ensemble.server_log(1).wait_for("ensemble id mismatch")
+        ensemble.signal(signal.SIGHUP, 1)
+        self.assert_survives(ensemble, 1)
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper has no reload")
+    def test_a_single_server_is_reloaded_after_the_empty_machine_has_joined_it_and_such_a_machine_has_started(self):
+        ensemble = self.single_server_with_edited_file()
+        self.boot_listed_alone(ensemble, 3)
+        ensemble.start(2)
+        ensemble.server_log(2).wait_for("node 2 follows node 1")
+        ensemble.start(3)
+        ensemble.server_log(3).wait_for("node 3 follows node 1")
         ensemble.signal(signal.SIGHUP, 1)
         self.assert_survives(ensemble, 1)
 
