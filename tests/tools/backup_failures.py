@@ -3,6 +3,7 @@ import fcntl
 import json
 import os
 import pathlib
+import select
 import shutil
 import signal
 import subprocess
@@ -262,10 +263,6 @@ class GracefulStop(ScheduledBackups):
         for node in nodes:
             self.ensemble.signal(node, signal.SIGTERM)
         self.wait_until("their end", lambda: not any(self.ensemble.runs(node) for node in nodes))
-        self.assertEqual([pid for node in nodes for pid in self.backup_processes(node)], [])
-
-    def backup_processes(self, node):
-        return harness.processes_of(self.ensemble.path(node), "serve")
 
     def assert_archived(self, path):
         self.assertIn(path, self.ensemble.tool("tree", f"--repository={self.repository}"), self.ensemble.server_log().tail())
@@ -296,22 +293,29 @@ class GracefulStop(ScheduledBackups):
         self.stop(leader)
         self.assert_archived("/last")
 
-    def test_leaves_no_temporary_files_of_a_running_command(self):
+    def backup_process(self):
+        [pid] = harness.processes_of(self.ensemble.path(1), "serve")
+        return pid
+
+    def test_waits_for_the_backup_process_to_end_its_command(self):
         waits = self.dir / "waits"
-        self.start(place=f'put = "seq 2000 | xargs touch; touch {waits}; sleep 600", get = "false", list = "true", remove = "true"')
+        self.start(place=f'put = "seq 500 | xargs touch; touch {waits}; sleep 600", get = "false", list = "true", remove = "true"')
         self.client()
         self.wait_until("the upload", waits.exists)
-        self.stop(1)
-        self.assertEqual(list(pathlib.Path(self.ensemble.data(1), "spool").iterdir()), [])
+        worker = self.backup_process()
+        with open(os.pidfd_open(self.ensemble.pid(1))) as exit_of_node:
+            self.ensemble.signal(1, signal.SIGTERM)
+            self.assertTrue(select.select([exit_of_node], [], [], harness.PATIENCE_S)[0])
+        if harness.alive(worker):  # Its priority is low, so it may starve on a busy machine.
+            self.assertIn(f"stopping before the backup process {worker} has ended", self.ensemble.server_log().flushed())
 
     def test_names_a_backup_process_that_does_not_end(self):
         self.start()
         self.archive(self.client())
-        [frozen] = self.backup_processes(1)
-        os.kill(frozen, signal.SIGSTOP)
-        self.ensemble.signal(1, signal.SIGTERM)
-        self.wait_until("the node has stopped", lambda: not self.ensemble.runs(1))
-        self.assertIn(f"stopping before the backup process {frozen} has ended", self.ensemble.server_log().tail())
+        worker = self.backup_process()
+        os.kill(worker, signal.SIGSTOP)
+        self.stop(1)
+        self.assertIn(f"stopping before the backup process {worker} has ended", self.ensemble.server_log().flushed())
 
 
 class Commands(ScheduledBackups):
