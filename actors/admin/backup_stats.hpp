@@ -1,6 +1,8 @@
 #pragma once
 /// The state of the ensemble's backups, published by the backup actor for other threads that show it.
 
+#include <atomic>
+#include <cstdint>
 #include <mutex>
 #include <utility>
 
@@ -11,7 +13,8 @@ namespace troupe {
 
 class backup_stats {
  public:
-  relaxed<bool> wanted;  ///< by the configuration
+  relaxed<bool> wanted;                       ///< by the configuration
+  std::atomic<std::int64_t> exit_wait_ms{0};  ///< how long the backup actor has waited for its processes when it exited
 
   void set(backup::status now) {
     const std::lock_guard lock(mutex_);

@@ -61,8 +61,11 @@ caf::behavior backup_actor::make_behavior() {
 
 /// The supervisor waits for this. The destructor would run only after the last archiving has started another process.
 void backup_actor::on_exit() {
-  process_.reset();
+  const auto began_ms = env_.monotonic_ms();
+  if (process_) process_->stop();
   probe_.end();
+  process_.reset();
+  stats_.exit_wait_ms = env_.monotonic_ms() - began_ms;
 }
 
 void backup_actor::on_progress(const msg::progress& now) {

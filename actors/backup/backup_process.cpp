@@ -62,7 +62,8 @@ backup_process::backup_process(const node_config& config, purpose wanted) {
 backup_process::~backup_process() {
   stop();
   // SIGKILL would leave the commands of the repository running.
-  const auto deadline = std::chrono::steady_clock::now() + backup_service::exit_timeout + std::chrono::seconds(1);
+  constexpr auto timeout = backup_service::exit_timeout + std::chrono::milliseconds(500);
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (!is_reaped_ && !reap()) {
     if (std::chrono::steady_clock::now() > deadline) {
       spdlog::warn(

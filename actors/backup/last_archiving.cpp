@@ -14,12 +14,14 @@ namespace troupe::actors {
 
 namespace {
 
-/// Below the 10 seconds after which Docker kills a container.
+/// Includes the wait for the previous backup process. Together with the wait for the end of the last one, it is below the 10 seconds
+/// after which Docker kills a container.
 constexpr std::chrono::seconds last_archiving_timeout{7};
 
-backup::archive_state run_last_process(backup_process& process, const backup::work_order& order) {
+backup::archive_state run_last_process(backup_process& process, const backup::work_order& order,
+                                       std::chrono::milliseconds timeout) {
   auto state = order.known;
-  const auto deadline = std::chrono::steady_clock::now() + last_archiving_timeout;
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   for (bool ended = false; !ended;) {
     if (std::chrono::steady_clock::now() > deadline) throw std::runtime_error("the repository is too slow");
     process.send(order);
@@ -37,13 +39,15 @@ backup::archive_state run_last_process(backup_process& process, const backup::wo
 
 }  // namespace
 
-void archive_last_transactions(const node_config& config, const backup::archive_state& known, zxid_t applied) {
+void archive_last_transactions(const node_config& config, const backup_stats& stats, zxid_t applied) {
+  const auto known = stats.get().archive;
   if (known.repository_id == 0 || applied <= known.archived) return;
   backup::work_order order{.committed = applied, .known = known, .node_stopped = true};
   order.known.consecutive_failures = 0;
   std::optional<backup_process> process;  // The warning must not wait for the end of a process that hangs.
   try {
-    const auto state = run_last_process(process.emplace(config), order);
+    const auto timeout = last_archiving_timeout - std::chrono::milliseconds(stats.exit_wait_ms);
+    const auto state = run_last_process(process.emplace(config), order, timeout);
     if (state.archived < applied) throw std::runtime_error("the recovery point is " + to_hex(state.archived));
     spdlog::info("backup: the transaction log is archived up to " + to_hex(state.archived));
   } catch (const std::exception& e) {

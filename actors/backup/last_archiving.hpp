@@ -2,12 +2,12 @@
 /// The last step of a graceful stop. Every node takes it, because the worker's node may have stopped first, or may not have heard of the
 /// last commits.
 
+#include "actors/admin/backup_stats.hpp"
 #include "actors/config/configuration.hpp"
-#include "cluster/backup/archive_state.hpp"
 
 namespace troupe::actors {
 
 /// Runs a backup process that archives the log up to `applied`, and waits for it for a few seconds. The node's actors must have ended.
-void archive_last_transactions(const node_config&, const backup::archive_state& known, zxid_t applied);
+void archive_last_transactions(const node_config&, const backup_stats&, zxid_t applied);
 
 }  // namespace troupe::actors

@@ -195,7 +195,7 @@ class node_process {
     if (code_ == 0 && restarts_for_command_) code_ = starts_again;
     if (code_ == starts_again && was_signalled_) code_ = 0;
     if (const auto& order = gate_.accepted(); order && code_ == starts_again) store_order(config_.data_dir, *order);
-    if (code_ == 0 && all_.backup) archive_last_transactions(config_, stats_.backups.get().archive, stats_.zxid);
+    if (code_ == 0 && all_.backup) archive_last_transactions(config_, stats_.backups, stats_.zxid);
     for (int i = 0; *stragglers_ > 0 && i < stragglers_end_ms; i += 10)
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     if (executor_->stuck() != 0 || *stragglers_ > 0) {
