@@ -169,7 +169,7 @@ class LivingVoters(CarelessTest):
         self.assert_restore_fails("the unreachable nodes are alive", self.file(1))
         e.tool("member", "address", "3", e.peer_address(3), self.file(3))
         for node in 1, 2:
-            wait_for_finding(self.file(node), "node-fenced")
+            wait_for_finding(self.file(node), "node-fenced", node=node)
         self.assertEqual((e.mode(1), e.mode(2)), ("", ""))
         for node in 1, 2:
             e.stop(node)
