@@ -10,19 +10,7 @@
 
 namespace troupe::actors {
 
-namespace {
-
-/// Of transactions that leave at once, about: each link has to take them all, and has a bound.
-constexpr std::size_t submit_bytes = std::size_t{32} << 20;
-
-void log_replacements(const zab::instance_table& before, const zab::instance_table& now) {
-  for (const auto& old : before.bound)
-    if (now.is_retired(old.instance))
-      spdlog::info(fmt::format("node {} was replaced: its instance id is now {}, and instance {} is retired", old.node,
-                               zab::instance_text(now.of(old.node)), zab::instance_text(old.instance)));
-}
-
-}  // namespace
+using occasion = zab::commit_point_schedule::occasion;
 
 broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* host, broadcast_settings settings,
                                  const environment& env, broadcast_stats& stats, event_log events,
@@ -34,7 +22,7 @@ broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* ho
       events_(events),
       peer_(zab_settings_now(), log, applied),
       durable_commit_(peer_.commit_point()),
-      commit_point_(log.committed),
+      commit_points_(log.committed, settings_.read_only_mode),
       meter_(stats, env, log.last, settings_.replayed_transactions) {}
 
 caf::behavior broadcast_actor::make_behavior() {
@@ -57,17 +45,13 @@ caf::behavior broadcast_actor::begin_zab() {
     to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), {}});
   return inbox::receive(
       [this](boxed<msg::proposals>& m) {
-        if (m->epoch != serving_) return;
-        if (gathered_.empty())
-          gathered_ = std::move(m->list);
-        else
-          gathered_.insert(gathered_.end(), std::make_move_iterator(m->list.begin()),
-                           std::make_move_iterator(m->list.end()));
-        submit_gathered();
+        if (!proposals_.is_current(m->epoch)) return;
+        proposals_.add(std::move(m->list));
+        submit_proposals();
         dispatch();
       },
       [this](boxed<msg::forwards>& m) {
-        if (m->epoch != serving_) return;
+        if (!proposals_.is_current(m->epoch)) return;
         peer_.forward(std::move(m->list), env_.monotonic_ms(), effects_);
         dispatch();
       },
@@ -81,14 +65,14 @@ caf::behavior broadcast_actor::begin_zab() {
           }
           meter_.on_message(f.from, decoded_message);
           peer_.on_message(f.from, std::move(decoded_message), env_.monotonic_ms(), effects_);
-          submit_gathered();
+          submit_proposals();
           dispatch();
         }
       },
       [this](boxed<msg::durable>& m) {
         meter_.on_durable(m->token);
         peer_.on_durable(m->token, env_.monotonic_ms(), effects_, m->sync_us);
-        submit_gathered();
+        submit_proposals();
         dispatch();
       },
       [this](boxed<msg::decided>& m) {
@@ -161,9 +145,9 @@ caf::behavior broadcast_actor::begin_zab() {
         peer_.tick(env_.monotonic_ms(), effects_);
         publish_ensemble_memory();
         publish_health();
-        submit_gathered();
+        submit_proposals();
         dispatch();
-        record_commit_point();
+        store_commit_point(occasion::tick);
         update_stats();
         if (env_.monotonic_ms() >= report_due_ms_) report_status();
       });
@@ -181,7 +165,7 @@ void broadcast_actor::on_resources(const health::node_health& now) {
 
 void broadcast_actor::on_send_queue(const msg::send_queue& queue) {
   if (peer_.role() != commit::role::leading) return;
-  if (queue.bytes <= health::max_send_queue_bytes(resources_, uncommitted_.bytes_after(peer_.commit_point()))) return;
+  if (!send_queues_.is_exceeded(queue.bytes, resources_, peer_.commit_point())) return;
   const auto text = fmt::format(
       "node {} reads too slowly: its send queue of {} MiB does not fit into `memory`. It is disconnected, and "
       "catches up from the transaction log; check its network",
@@ -230,17 +214,9 @@ void broadcast_actor::log_disk_speed(bool is_slow) const {
   events_.add("reports: " + text);
 }
 
-void broadcast_actor::submit_gathered() {
-  if (gathered_.empty() || peer_.has_batch_in_flight()) return;
-  auto end = gathered_.begin();
-  for (std::size_t bytes = 0; end != gathered_.end() && bytes < submit_bytes; ++end) bytes += end->txn.size();
-  std::vector<commit::prepared> now;
-  if (end == gathered_.end())
-    now = std::move(gathered_), gathered_.clear();
-  else  // the rest is the next batch
-    now.assign(std::make_move_iterator(gathered_.begin()), std::make_move_iterator(end)),
-        gathered_.erase(gathered_.begin(), end);
-  peer_.submit(std::move(now), env_.monotonic_ms(), effects_);  // dropped by one that does not lead
+void broadcast_actor::submit_proposals() {
+  if (proposals_.empty() || peer_.has_batch_in_flight()) return;
+  peer_.submit(proposals_.take_batch(), env_.monotonic_ms(), effects_);  // A node that does not lead drops them.
 }
 
 void broadcast_actor::dispatch() {
@@ -282,7 +258,7 @@ void broadcast_actor::dispatch() {
     to_.links.send(std::move(out));
   }
   if (!e.local.empty() || !e.proposed.empty()) {
-    if (settings_.read_only_mode) record_commit_point();
+    store_commit_point(occasion::before_delivery);
     if (!tail_answers_.empty()) tail_answers_.insert_into(e.local);
     for (auto& op : e.local) {
       if (auto* r = std::get_if<zab::role_change>(&op)) announce(*r);
@@ -304,40 +280,32 @@ void broadcast_actor::dispatch() {
   if (e.rest) to_.election.send(msg::rest{});
   if (e.look) to_.election.send(msg::look{peer_.last_logged(), peer_.current_epoch(), e.heir});
   e.clear();
-  // Committed epochs tell forks apart, so a node that stops before its next tick must not forget one.
-  if (epoch_of(peer_.commit_point()) > epoch_of(commit_point_)) record_commit_point();
+  store_commit_point(occasion::after_step);
   if (report_due_ms_ == 0) report_status();
 }
 
 /// With read-only-mode, the commit point must be in the page cache before any client sees the transaction, so this actor
 /// writes it itself: the log writer may be in the middle of a sync. Without that mode, it may lag, so the log
 /// writer gets it once per tick and per epoch, and this thread stays away from the file system.
-void broadcast_actor::record_commit_point() {
-  if (peer_.commit_point() <= commit_point_) return;
-  commit_point_ = peer_.commit_point();
+void broadcast_actor::store_commit_point(occasion now) {
+  const auto point = peer_.commit_point();
+  if (!commit_points_.is_due(now, point)) return;
   if (settings_.read_only_mode)
-    env_.note_commit_point(commit_point_);
+    env_.note_commit_point(point);
   else
-    to_.log_writer.send(msg::commit_point{commit_point_});
+    to_.log_writer.send(msg::commit_point{point});
 }
 
 void broadcast_actor::announce_members(const zab::membership& now) {
   send_to_all(to_.member_listeners, msg::members{now});
   report_due_ms_ = 0;
-  log_replacements(std::exchange(instances_, now.committed_instances), now.committed_instances);
-  if (!now.former.empty()) return;
-  if (now.identity.id != 0 && std::exchange(ensemble_id_, now.identity.id) != now.identity.id)
-    spdlog::info(fmt::format("the ensemble id is {}", now.identity.text()));
-  if (const bool belongs = now.find(settings_.zab.self); std::exchange(belongs_, belongs) && !belongs)
-    spdlog::warn(
-        "this node is not a member of the ensemble: it replicates the data and serves clients, but has no vote. "
-        "Add it with `troupe member add` or in the files of the other nodes (members-from-file), or stop it if it was "
-        "removed");
+  const auto lines = membership_log_.on_members(now);
+  for (const auto& line : lines.notices) spdlog::info(line);
+  for (const auto& line : lines.warnings) spdlog::warn(line);
 }
 
 void broadcast_actor::announce(const zab::role_change& r) {
-  serving_ = r.role == commit::role::looking ? 0 : r.epoch;
-  gathered_.clear();
+  proposals_.on_role(r.role == commit::role::looking ? 0 : r.epoch);
   update_stats();
   report_due_ms_ = 0;
   if (r.role == commit::role::looking) set_positions({}, 0);
@@ -350,7 +318,7 @@ void broadcast_actor::count_proposals(const std::vector<zab::persist_op>& ops) {
     auto* a = std::get_if<zab::append_records>(&op);
     if (!a) continue;
     for (auto& r : a->records) stats_.proposal_size.add(static_cast<std::int64_t>(r.payload.size()));
-    uncommitted_.add(a->records, peer_.commit_point());
+    send_queues_.on_proposed(a->records, peer_.commit_point());
     stats_.proposal_count += a->records.size();
   }
 }

@@ -4,20 +4,22 @@
 /// On a node that mirrors ZooKeeper, ZAB rests until msg::take_over, and what is addressed to this actor goes to the mirror actor
 /// (broadcast_standby.cpp).
 /// It exits with the node.
-/// Batches: proposals gather until the batch before them is committed or, on a slow network, is on our own disk. That
-/// makes one append, one frame to each peer and one ack of what would be many. Invariant: what may be said only once
-/// something is on disk stays in the zab_peer until the log writer says `durable`.
+/// Proposals wait in a zab::proposal_queue until the batch before them is committed or, on a slow network, is on our own disk.
+/// Invariant: what may be sent only once something is on disk stays in the zab_peer until the log writer reports `durable`.
 
 #include <map>
 
 #include "actors/admin/core_stats.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/core/broadcast_meter.hpp"
-#include "actors/core/uncommitted_proposals.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
 #include "actors/memory_reporter.hpp"
 #include "actors/mirror/protocol/tail_answers.hpp"
+#include "cluster/zab/commit_point_schedule.hpp"
+#include "cluster/zab/membership_log.hpp"
+#include "cluster/zab/proposal_queue.hpp"
+#include "cluster/zab/send_queue_limit.hpp"
 #include "cluster/zab/zab_peer.hpp"
 
 namespace troupe::actors {
@@ -69,9 +71,9 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   void publish_ensemble_memory();
   void publish_health();
   void log_disk_speed(bool is_slow) const;
-  void submit_gathered();
+  void submit_proposals();
   void dispatch();
-  void record_commit_point();
+  void store_commit_point(zab::commit_point_schedule::occasion);
   void announce(const zab::role_change&);
   void announce_members(const zab::membership&);
   void count_proposals(const std::vector<zab::persist_op>&);
@@ -89,16 +91,13 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   level_t level_ = first_level;
   memory_reporter log_memory_{&health::memory_use::buffers};
   other_nodes::view others_;
-  zxid_t durable_commit_;                   ///< the highest commit point so far; backups may read the log up to it
-  epoch_t serving_ = 0;                     ///< epoch of our role as commit was told; 0 while looking
-  std::uint64_t ensemble_id_ = 0;           ///< as the server log last named it
-  zab::instance_table instances_;           ///< likewise
-  std::int64_t report_due_ms_ = 0;          ///< to the status actor; 0: with the next effects
-  bool belongs_ = true;                     ///< to the ensemble, as far as we know
-  std::vector<commit::prepared> gathered_;  ///< waits for the batch in flight
-  zxid_t commit_point_;                     ///< the last one that was recorded
+  zxid_t durable_commit_;           ///< the highest commit point so far; backups may read the log up to it
+  std::int64_t report_due_ms_ = 0;  ///< to the status actor; 0: with the next effects
+  zab::proposal_queue proposals_;
+  zab::commit_point_schedule commit_points_;
+  zab::send_queue_limit send_queues_;
+  zab::membership_log membership_log_{settings_.zab.self};
   broadcast_meter meter_;
-  uncommitted_proposals uncommitted_;
   mirror::tail_answers tail_answers_;
   std::map<node_id, std::optional<zab::message>>
       standby_links_;  ///< the connected peers, with their last introductions

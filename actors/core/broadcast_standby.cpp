@@ -63,7 +63,7 @@ void broadcast_actor::on_frame_in_standby(const msg::peer_frame& frame) {
 
 void broadcast_actor::take_over(const msg::take_over& from) {
   peer_ = zab::zab_peer(zab_settings_now(), from.log, from.applied);
-  commit_point_ = from.log.committed;
+  commit_points_ = zab::commit_point_schedule(from.log.committed, settings_.read_only_mode);
   peer_.on_resources(resources_, level_);
   for (auto& [peer, introduction] : std::exchange(standby_links_, {})) {
     peer_.on_link(peer, true, env_.monotonic_ms(), effects_);
