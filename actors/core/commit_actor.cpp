@@ -39,12 +39,9 @@ commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, co
       env_(env),
       stats_(stats),
       processor_(settings_.processor, std::move(db), env.wall_ms(), settings_.types),
-      releases_(settings_.releases),
-      checkpoints_(settings_.checkpoints) {
-  checkpoints_.replayed(settings_.replayed);
-  // No checkpoint has the replayed changes, and all of them may be deletes.
-  deletes_.on_applied(processor_.database().delta_size(), 0, env.monotonic_us());
-}
+      setup_(settings_.setup),
+      checkpoints_(settings_.checkpoints, {[&env] { return env.volumes(); }, [&env] { return env.scratch_file(); }},
+                   processor_.database(), env.monotonic_us()) {}
 
 caf::behavior commit_actor::make_behavior() {
   processor_.on_client_address(settings_.processor.self, settings_.clients);
@@ -63,9 +60,9 @@ caf::behavior commit_actor::make_behavior() {
         in_order([this, m] { processor_.on_expired(m->list, env_.wall_ms(), effects_); });
       },
       [this](boxed<msg::install>& last_chunk) {
-        has_snapshot_queued_ = true;
+        checkpoints_.set_snapshot_queued(true);
         in_order([this, last_chunk] {
-          has_snapshot_queued_ = false;
+          checkpoints_.set_snapshot_queued(false);
           if (processor_.database().memory_bytes() > settings_.max_transient_bytes) release_tree();
           to_.checkpointer.send(last_chunk);
         });
@@ -76,8 +73,8 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::listed_members>& m) { in_order([this, m] { on_file(m->members); }); },
       [this](boxed<msg::members_files>& m) { in_order([this, m] { follow_files(*m); }); },
       [this](boxed<msg::checkpoint_accepted>&) {
-        checkpoints_.written();
-        checkpoint_if_due();
+        checkpoints_.on_accepted();
+        advance_checkpoint();
         resume_inputs();
       },
       [this](boxed<msg::states_wanted>& m) {
@@ -104,7 +101,7 @@ caf::behavior commit_actor::make_behavior() {
           const auto& db = processor_.database();
           // Backups read the log from disk, and the tree may be ahead of that.
           const auto logged = std::min<zxid_t>(db.zxid(), m->commit_point);
-          to_.backup.send(msg::progress{role_, standalone_, logged, has_legacy_backup_worker(db),
+          to_.backup.send(msg::progress{role_, setup_.is_standalone(), logged, has_legacy_backup_worker(db),
                                         estimated_tree_bytes(db), db.zxid(), db.sum(), db.level()});
         });
       },
@@ -140,20 +137,16 @@ caf::behavior commit_actor::make_behavior() {
         dispatch();
       },
       [this](boxed<msg::checkpoint_wanted>& m) {
-        checkpoints_.want(m->is_wanted, m->room_bytes);
-        checkpoint_if_due();
+        checkpoints_.on_request(m->is_wanted, m->room_bytes);
+        advance_checkpoint();
       },
-      [this](boxed<msg::delete_limit>& m) {
-        own_delete_bytes_ = m->bytes;
-        limit_deletes();
-      },
+      [this](boxed<msg::delete_limit>& m) { checkpoints_.on_own_delete_limit(m->bytes); },
       [this](boxed<msg::free_memory>& free) {
         processor_.fit_to_free_memory(free->left_bytes, free->request_bytes != 0 ? free->request_bytes : SIZE_MAX);
         processor_.on_pool(free->pool);
         if (processor_.wants_turn()) turn_.ask(*this);
         inputs_.fit_to_free_memory(free->bytes);
-        checkpoint_parts_.fit_to_free_memory(free->bytes);
-        checkpoints_.set_memory_short(checkpoint_parts_.is_memory_short());
+        checkpoints_.on_free_memory(free->bytes);
       },
       [this](boxed<msg::tick>&) {
         unless_role_changes(0, [this] {
@@ -206,25 +199,18 @@ void commit_actor::run_inputs() {
 }
 
 bool commit_actor::waits_for_spool() const {
-  return spool_ && spool_->lags() && !inputs_.has_barrier() && !inputs_.is_overfull();
+  return checkpoints_.waits_for_spool() && !inputs_.has_barrier() && !inputs_.is_overfull();
 }
 
 /// On the leader this slows the clients down, because only a window of transactions may be unapplied. A change of role waits too, or a
 /// node that lags would apply all of its deletes at once.
 bool commit_actor::waits_for_checkpoint() const {
-  return deletes_.wants_checkpoint() && deletes_.holds_back(env_.monotonic_us()) && !inputs_.is_overfull() &&
-         !has_snapshot_queued_;
+  return checkpoints_.holds_back_deletes(env_.monotonic_us()) && !inputs_.is_overfull();
 }
 
 /// Inputs that wait for the checkpoint ask for no turn. The next tick looks at them again.
 void commit_actor::resume_inputs() {
   if (!inputs_.empty() && !waits_for_checkpoint()) turn_.ask(*this);
-}
-
-void commit_actor::limit_deletes() {
-  const auto bytes =
-      std::min(own_delete_bytes_, role_ == commit::role::leading ? followers_delete_bytes_ : health::unlimited);
-  deletes_.set_limit(bytes / settings_.checkpoints.page_bytes);
 }
 
 void commit_actor::take_turn() {
@@ -237,7 +223,7 @@ void commit_actor::take_turn() {
   processor_.resume(env_.wall_ms(), effects_);
   run_inputs();
   dispatch();
-  if (spool_ || collector_.has_begun()) checkpoint_if_due();
+  if (checkpoints_.is_copying()) advance_checkpoint();
 }
 
 // ---- requests
@@ -280,23 +266,20 @@ bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next)
     next_item_ = 0;
   }
   if (const auto last = processor_.database().zxid(); last > before) stats_.committed.add({last, now_us, now_us});
-  deletes_.on_applied(znodes_before, processor_.database().node_count(), now_us);
-  // The schedule counts a batch when it begins, but a learner's batch may have the deletes of many checkpoints.
-  if (deletes_.wants_checkpoint() && processor_.database().zxid() > before) checkpoints_.continues();
+  checkpoints_.after_applying(processor_.database(), before, znodes_before, now_us);
   found_ensemble();
   if (role_ == commit::role::leading) processor_.bind_instances(env_.wall_ms(), effects_);
   dispatch();
   announce_level();
   tell_feed();
-  if (!collector_.can_pause(processor_.database())) checkpoint_if_due();
+  if (!checkpoints_.can_pause(processor_.database())) advance_checkpoint();
   return next == ops.size();
 }
 
 bool commit_actor::apply(zab::local_op& op) {
   if (auto* d = std::get_if<zab::deliver>(&op)) {
     if (is_tree_released_) return true;  // The new tree contains these transactions.
-    checkpoints_.note_tree_size(processor_.database().memory_bytes());
-    if (next_item_ == 0) checkpoints_.applied(d->committed);
+    checkpoints_.before_applying(processor_.database(), d->committed, next_item_ == 0);
     next_item_ = processor_.on_committed(d->committed, effects_, next_item_);
     return next_item_ == d->committed.size();
   }
@@ -315,29 +298,29 @@ bool commit_actor::apply(zab::local_op& op) {
   } else if (auto* limits = std::get_if<health::write_limits>(&op)) {
     processor_.on_space(limits->space_low, limits->disk_free_bytes);
     processor_.on_tree_limit(limits->tree_limit_bytes, limits->tree_limit_node, limits->tree_ceiling_bytes);
-    followers_delete_bytes_ = limits->delete_bytes;
-    limit_deletes();
+    checkpoints_.on_followers_delete_limit(limits->delete_bytes);
   } else if (auto* r = std::get_if<zab::role_change>(&op)) {
-    role_ = r->mirrors() ? commit::role::looking : r->role;  // Backups begin when the history is the ensemble's own.
-    epoch_ = r->epoch;
-    limit_deletes();
-    if (role_ == commit::role::leading && proposed_ensemble_id_ != 0) {
-      inherited_ = env_.inherited_history();
-      wanted_voters_ = env_.wanted_voters();
-    }
-    if (role_ == commit::role::leading)
-      processor_.set_epoch_id(std::max<epoch_id>(static_cast<epoch_id>(env_.random_number()), 1));
-    processor_.on_role(r->role, effects_, r->epoch, r->mirrors(), r->transfers);
-    raise_level();
+    on_role(*r);
   }
   return true;
+}
+
+void commit_actor::on_role(const zab::role_change& now) {
+  role_ = now.mirrors() ? commit::role::looking : now.role;  // Backups begin when the history is the ensemble's own.
+  epoch_ = now.epoch;
+  checkpoints_.on_role(role_ == commit::role::leading);
+  if (role_ == commit::role::leading) {
+    if (setup_.needs_identity()) setup_.inherit(env_.inherited_history(), env_.wanted_voters());
+    processor_.set_epoch_id(std::max<epoch_id>(static_cast<epoch_id>(env_.random_number()), 1));
+  }
+  processor_.on_role(now.role, effects_, now.epoch, now.mirrors(), now.transfers);
+  raise_level();
 }
 
 /// The whole checkpoint has arrived, so the old tree is not needed again: the node either installs the new one or stops.
 void commit_actor::release_tree() {
   is_tree_released_ = true;
-  spool_.reset();
-  collector_.reset();
+  checkpoints_.drop_copies();
   processor_.on_database(std::make_unique<tree::database>(), effects_);
   processor_.on_role(commit::role::looking, effects_, epoch_, false);  // This ends read-only mode.
   stats_.read_only = false;
@@ -346,11 +329,7 @@ void commit_actor::release_tree() {
 void commit_actor::on_replaced(std::unique_ptr<tree::database> database) {
   is_tree_released_ = false;
   processor_.on_database(std::move(database), effects_);
-  checkpoints_.replaced();
-  deletes_.reset();
-  collector_.reset();
-  checkpoint_parts_.reset();
-  spool_.reset();
+  checkpoints_.on_tree_replaced();
   effects_.sessions.clear();
   dispatch();
   announce_sessions();
@@ -369,26 +348,17 @@ void commit_actor::collect_dump() {
 }
 
 void commit_actor::on_release(const msg::peer_release& m) {
-  if (m.ensemble > settings_.processor.known)
-    return to_.supervisor.send(
-        msg::fatal{.why = too_old_for(m.ensemble, settings_.processor.known), .cause = stop_cause::release_too_old});
+  if (!setup_.supports(m.ensemble)) return stop_as_too_old(m.ensemble);
   begin_step();
   processor_.on_client_address(m.peer, m.clients);
-  m.up ? releases_.came(m.peer, m.says) : releases_.left(m.peer);
+  setup_.on_peer(m.peer, m.up, m.says);
   raise_level();
   dispatch();
 }
 
 void commit_actor::on_members(const zab::membership& now) {
   processor_.on_members(now);
-  members_version_ = now.version;
-  standalone_ = now.members.size() == 1 && now.find(settings_.processor.self) != nullptr;
-  // A node without a peer address has no members to write down.
-  const bool needs_identity = now.identity.id == 0 && settings_.has_peer_port;
-  proposed_ensemble_id_ = needs_identity ? std::max<std::uint64_t>(env_.random_number(), 1) : 0;
-  std::vector<node_id> ids;
-  for (auto& m : now.members) ids.push_back(m.id);
-  releases_.set_members(ids);
+  setup_.on_members(now, env_.random_number());
   stats_.voters = now.voters();
   show_members();
   raise_level();
@@ -407,7 +377,7 @@ void commit_actor::show_members() {
 }
 
 void commit_actor::follow_files(const msg::members_files& files) {
-  if (files.version != members_version_) return;
+  if (!setup_.is_current(files.version)) return;
   auto lines = processor_.follow_files(files.list, env_.wall_ms(), effects_);
   if (lines.empty()) return;
   std::ranges::replace(lines, '\n', ' ');
@@ -415,48 +385,34 @@ void commit_actor::follow_files(const msg::members_files& files) {
 }
 
 void commit_actor::raise_level() {
-  const bool bootstraps = settings_.marked_new && processor_.database().zxid() == 0;
-  auto level = bootstraps ? releases_.allowed_by_present() : releases_.allowed();
-  // Clients need containers before the last machine has migrated, and every release with `migrate in` supports this level.
-  constexpr level_t migrated_level = 8;
-  if (settings_.is_migrated) level = std::max(level, std::min(releases_.allowed_by_present(), migrated_level));
-  processor_.on_allowed_level(level, env_.wall_ms(), effects_);
+  processor_.on_allowed_level(setup_.allowed_level(processor_.database().zxid()), env_.wall_ms(), effects_);
   found_ensemble();
 }
 
 void commit_actor::found_ensemble() {
-  if (proposed_ensemble_id_ == 0) return;
-  const auto applied = processor_.database().zxid();
-  zab::ensemble_identity identity{proposed_ensemble_id_, 0, env_.wall_ms(), !settings_.marked_new && applied == 0};
-  // It may be a member under a wrong file, so it gives way like a node that has bootstrapped itself.
-  if (settings_.is_lone_clone) identity.automatic = true;
-  if (applied != 0) identity.ancestors = inherited_.child(identity.id, applied).ancestors;
-  identity.wanted_voters = wanted_voters_;
-  processor_.found_ensemble(identity, effects_);
+  if (setup_.needs_identity())
+    processor_.found_ensemble(setup_.identity(processor_.database().zxid(), env_.wall_ms()), effects_);
 }
 
 void commit_actor::announce_level() {
-  auto level = processor_.database().level();
-  if (is_tree_released_ || level == announced_level_) return;
-  if (auto known = settings_.processor.known; level > known)
-    return to_.supervisor.send(msg::fatal{.why = too_old_for(level, known), .cause = stop_cause::release_too_old});
-  if (announced_level_ != 0 && level > announced_level_)
+  using change = commit::ensemble_setup::level_change;
+  if (is_tree_released_) return;
+  const auto level = processor_.database().level();
+  const auto found = setup_.on_level(level);
+  if (found == change::none) return;
+  if (found == change::unsupported) return stop_as_too_old(level);
+  if (found == change::raised)
     spdlog::info(fmt::format(
         "the ensemble is at feature level {} now: releases without this feature level can no longer join", level));
-  announced_level_ = level;
   stats_.ensemble_level = level;
   to_.checkpointer.send(msg::ensemble_level{level});
   to_.links.send(msg::ensemble_level{level});
   to_.broadcast.send(msg::ensemble_level{level});
 }
 
-void commit_actor::report_missing_level() {
-  auto wanted = std::exchange(effects_.level_missing, level_t{0});
-  if (wanted == 0 || !level_warnings_.is_due(env_.monotonic_ms())) return;
-  auto why = releases_.obstacle(wanted);
-  spdlog::warn(
-      fmt::format("a request was refused (UNIMPLEMENTED): it needs feature level {}, and the ensemble is at {}: {}",
-                  wanted, processor_.database().level(), why.empty() ? "it is about to be raised" : why));
+void commit_actor::stop_as_too_old(level_t level) {
+  to_.supervisor.send(
+      msg::fatal{.why = too_old_for(level, settings_.processor.known), .cause = stop_cause::release_too_old});
 }
 
 void commit_actor::tell_feed() {
@@ -466,16 +422,13 @@ void commit_actor::tell_feed() {
   to_.feed.send(msg::committed{zxid});
 }
 
-/// At most one line a second, which counts the others.
-void commit_actor::log_client_warnings() {
-  auto& warnings = effects_.log;
-  if (unlogged_warnings_ == 0 && !warnings.empty()) first_unlogged_warning_ = std::move(warnings.front());
-  unlogged_warnings_ += warnings.size();
-  warnings.clear();
-  if (unlogged_warnings_ == 0 || !client_warnings_.is_due(env_.monotonic_ms())) return;
-  const auto others = std::exchange(unlogged_warnings_, 0) - 1;
-  if (others != 0) first_unlogged_warning_ += fmt::format(" (and {} more warnings about clients)", others);
-  spdlog::warn(first_unlogged_warning_);
+void commit_actor::log_warnings() {
+  if (const auto wanted = std::exchange(effects_.level_missing, level_t{0}); wanted != 0)
+    if (const auto line = setup_.on_refused_request(wanted, processor_.database().level(), env_.monotonic_ms()))
+      spdlog::warn(*line);
+  client_warnings_.add(effects_.log);
+  if (client_warnings_.empty()) return;
+  if (const auto line = client_warnings_.take_line(env_.monotonic_ms())) spdlog::warn(*line);
 }
 
 void commit_actor::dispatch() {
@@ -483,8 +436,7 @@ void commit_actor::dispatch() {
   if (processor_.database().zxid() != 0 && !std::exchange(announced_data_, true)) to_.links.send(msg::has_data{});
   auto& e = effects_;
   if (e.memory_refusals != 0) stats_.writes_refused += e.memory_refusals;
-  if (e.level_missing != 0) report_missing_level();
-  log_client_warnings();
+  log_warnings();
   if (!e.audit.empty() && to_.audit) to_.audit(std::exchange(e.audit, {}));
   if (!e.questions.empty() && !to_.node_actors)  // the configuration names none
     for (auto& q : std::exchange(e.questions, {}))
@@ -520,57 +472,16 @@ void commit_actor::announce_sessions() {
   to_.tracker.send(std::move(all));
 }
 
-void commit_actor::checkpoint_if_due() {
+void commit_actor::advance_checkpoint() {
   if (is_tree_released_) return;
-  auto& db = processor_.database();
-  const auto log_bytes = checkpoints_.log_bytes();
-  const auto tree_bytes = db.memory_bytes();
-  const auto part_bytes = checkpoint_parts_.bytes(tree_bytes);
-  const bool collects = db.delta_size() >= settings_.checkpoints.entries && !checkpoint_parts_.has_begun() &&
-                        !checkpoint_parts_.is_memory_short();
-  if (collects && space_checks_.is_due(env_.monotonic_ms())) volumes_ = env_.volumes();
-  const bool has_disk_room = collects && settings_.disk.may_defer_checkpoint(volumes_, tree_bytes);
-  // Beside a tree of more than three eighths of the memory, the copies would cause the warning that it is nearly full.
-  const bool has_room = has_disk_room && tree_bytes / 12 <= part_bytes / 5;
-  if (deletes_.wants_checkpoint()) checkpoints_.want(true, health::unlimited);
-  if (!checkpoints_.begins(db.delta_size(), tree_bytes, has_room ? part_bytes / 4 * 3 : 0)) return;
-  if (checkpoint_parts_.has_begun()) spool_if_outrun();
-  // Copies take twice their size while they become rows. A tree of more than half of the memory may not leave room for that.
-  const auto copy_bytes = tree_bytes / 4 > part_bytes ? part_bytes / 2 : part_bytes;
-  std::optional<tree::state_changes> changes;
-  if (spool_)
-    changes = spool_->fill(db);
-  else if (collects || collector_.has_begun())
-    changes = collector_.collect(db, copy_bytes);
-  else
-    changes = db.take_changes(part_bytes, settings_.checkpoints.page_bytes);
-  if (!changes) {
-    checkpoints_.continues();
-    checkpoints_.written();
-    return turn_.ask(*this);
-  }
-  const bool partial = changes->partial();
-  deletes_.reset();
+  auto step = checkpoints_.advance(processor_.database(), env_.monotonic_us());
+  if (step.began_spool)
+    spdlog::warn(
+        "clients change znodes faster than the checkpoint is written; slowing them down to finish it. If this recurs, "
+        "increase `memory` or use a faster disk");
+  if (step.wants_turn) turn_.ask(*this);
   // The log writer passes it on once the log on disk has caught up with the tree.
-  to_.log_writer.send(msg::checkpoint{std::move(*changes), std::exchange(spool_, nullptr)});
-  if (!partial) return checkpoint_parts_.reset();
-  checkpoints_.continues();
-  checkpoint_parts_.on_partial(part_bytes, log_bytes);
-}
-
-void commit_actor::spool_if_outrun() {
-  const auto& db = processor_.database();
-  const auto whole_bytes =
-      tree::checkpoint_cost(db.memory_bytes(), db.node_count() + db.delta_size(), settings_.checkpoints.page_bytes);
-  const auto volumes = env_.volumes();
-  if (!checkpoint_parts_.needs_spool(whole_bytes, settings_.disk.outrun_log_bytes(volumes))) return;
-  spdlog::warn(
-      "clients change znodes faster than the checkpoint is written; slowing them down to finish it. If this recurs, "
-      "increase `memory` or use a faster disk");
-  checkpoint_parts_.reset();
-  // Small parts keep the steps short.
-  spool_ = std::make_unique<persistence::checkpoint_spool>(env_.scratch_file(), 8 * settings_.chunk_bytes,
-                                                           settings_.disk.spool_bytes(volumes));
+  if (step.changes) to_.log_writer.send(msg::checkpoint{std::move(*step.changes), std::move(step.earlier_parts)});
 }
 
 void commit_actor::announce_hold() {

@@ -1,6 +1,7 @@
 #pragma once
 /// The commit actor: owns the tree, the sessions that exist and (on the leader) the overlay of pending changes, in one
-/// commit::commit_processor.
+/// commit::commit_processor. Beside that, persistence::checkpoint_policy decides on checkpoints, and commit::ensemble_setup on the
+/// feature level and the ensemble's identity.
 ///
 /// It exits with the node.
 /// Each message has a budget of work. The actor goes on with the rest when it receives its own msg::turn.
@@ -16,31 +17,22 @@
 #include "actors/io/rate_limit.hpp"
 #include "actors/isolated_actor.hpp"
 #include "actors/memory_reporter.hpp"
+#include "cluster/commit/client_warnings.hpp"
 #include "cluster/commit/commit_processor.hpp"
-#include "cluster/commit/roll_call.hpp"
-#include "persistence/checkpoint/change_collector.hpp"
-#include "persistence/checkpoint/checkpoint_schedule.hpp"
-#include "persistence/checkpoint/delete_pacer.hpp"
-#include "persistence/checkpoint/part_limit.hpp"
+#include "cluster/commit/ensemble_setup.hpp"
+#include "persistence/checkpoint/checkpoint_policy.hpp"
 
 namespace troupe::actors {
 
 struct commit_settings {
   commit::settings processor;
   std::shared_ptr<const extension::request_types> types;
-  commit::roll_call releases;  ///< at the start
-  persistence::checkpoint_limits checkpoints;
+  commit::setup_settings setup;
+  persistence::checkpoint_settings checkpoints;
   endpoint clients;
-  bool has_peer_port;
-  bool marked_new;           ///< the operator says that this node has never belonged to an ensemble
-  bool is_migrated = false;  ///< zab::log_state::migrated
-  bool is_lone_clone = false;
   std::uint64_t step_work;
   std::size_t chunk_bytes;
   std::size_t max_transient_bytes = SIZE_MAX;  ///< a larger tree is released before its replacement is loaded
-  persistence::part_limit checkpoint_parts{};
-  health::disk_budget disk{0};
-  persistence::replayed_log replayed{};
 };
 
 struct commit_recipients {
@@ -93,7 +85,6 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   bool waits_for_spool() const;
   bool waits_for_checkpoint() const;
   void resume_inputs();
-  void limit_deletes();
   void take_turn();
   void on_requests(boxed<request_batch>);
   void run_requests(const boxed<request_batch>&);
@@ -101,6 +92,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   /// Both return false if the budget was spent before they finished.
   bool run_local(std::vector<zab::local_op>&, std::size_t& next);
   bool apply(zab::local_op&);
+  void on_role(const zab::role_change&);
   void release_tree();
   void on_replaced(std::unique_ptr<tree::database>);
   void collect_dump();
@@ -109,10 +101,9 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void tell_feed();
   void announce_limits(commit::tenant_limits);
   void announce_sessions();
-  void checkpoint_if_due();
-  void spool_if_outrun();
+  void advance_checkpoint();
   void update_stats();
-  void log_client_warnings();
+  void log_warnings();
   void announce_hold();
   void probe_zookeeper();
   void on_release(const msg::peer_release&);
@@ -123,13 +114,15 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void raise_level();     ///< if we lead, and everybody allows it
   void found_ensemble();  ///< if we lead, and it has no identity
   void announce_level();  ///< if it is another one than was announced last
-  void report_missing_level();
+  void stop_as_too_old(level_t);
 
   const commit_settings settings_;
   const environment& env_;
   commit_stats& stats_;
   commit::commit_processor processor_;
   commit::effects effects_;
+  commit::ensemble_setup setup_;
+  persistence::checkpoint_policy checkpoints_;
   ordered_inputs inputs_;
   std::size_t next_item_ = 0;         ///< of the local_op that is being applied
   std::size_t requeued_batches_ = 0;  ///< see on_requests
@@ -141,28 +134,8 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   std::vector<std::function<void()>> waiting_for_tree_;
   io::rate_limit tenant_reports_;
   commit::role role_ = commit::role::looking;
-  bool standalone_ = settings_.processor.alone;
   epoch_t epoch_ = 0;  ///< of our role
-  std::int64_t members_version_ = 0;
-  commit::roll_call releases_;
-  std::uint64_t proposed_ensemble_id_ = 0;  ///< 0: the ensemble needs none from us
-  zab::history_identity inherited_;         ///< the parent of that ensemble
-  std::uint8_t wanted_voters_ = 0;          ///< for its founding record
-  level_t announced_level_ = 0;
-  io::rate_limit level_warnings_{10'000};
-  persistence::part_limit checkpoint_parts_ = settings_.checkpoint_parts;
-  persistence::checkpoint_schedule checkpoints_;
-  persistence::change_collector collector_;
-  io::rate_limit space_checks_;
-  health::volumes volumes_ = health::volumes::single(0);  ///< as of the last of those checks
-  persistence::delete_pacer deletes_;
-  bool has_snapshot_queued_ = false;  ///< its last chunk; no checkpoint is written until that has passed
-  std::uint64_t own_delete_bytes_ = health::unlimited;
-  std::uint64_t followers_delete_bytes_ = health::unlimited;
-  std::unique_ptr<persistence::checkpoint_spool> spool_;  ///< takes the next parts
-  io::rate_limit client_warnings_;
-  std::size_t unlogged_warnings_ = 0;
-  std::string first_unlogged_warning_;
+  commit::client_warnings client_warnings_;
   memory_reporter reply_memory_{&health::memory_use::replies};
   memory_reporter tree_memory_{&health::memory_use::tree};
   memory_reporter oversized_value_{&health::memory_use::oversized_value};

@@ -49,6 +49,8 @@ constexpr std::size_t max_delta_entries = 20'000;
 constexpr std::uint64_t max_growth_mib = 2;
 /// A restart replays so much in a fraction of a second.
 constexpr std::uint64_t usual_log_bytes = std::uint64_t{32} << 20;
+/// Each part of a spool is taken in one step of the I/O thread, so the parts are small.
+constexpr std::size_t chunks_per_spool_part = 8;
 
 persistence::checkpoint_limits limits_of(const node_config& c, std::size_t page_bytes) {
   // Each changed entry can make LMDB copy a page.
@@ -140,10 +142,16 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   return s;
 }
 
-commit::roll_call roll_call_of(const node_config& c) {
-  std::vector<node_id> members;
-  for (auto& m : c.members) members.push_back(m.id);
-  return {c.id, {c.known_level, c.max_level}, members};
+commit::setup_settings setup_settings_of(const node_config& c, const zab::log_state& log) {
+  commit::setup_settings s{.self = c.id,
+                           .release = {c.known_level, c.max_level},
+                           .has_peer_port = c.peer_address.has_value(),
+                           .is_standalone = c.alone(),
+                           .marked_new = log.is_new && log.current_epoch == 0,
+                           .is_migrated = log.migrated,
+                           .is_lone_clone = c.is_lone_clone};
+  for (const auto& member : c.members) s.members.push_back(member.id);
+  return s;
 }
 
 }  // namespace
@@ -186,18 +194,15 @@ commit_settings commit_settings_of(const node_config& c, const zab::log_state& l
   if (!types) types = extension::shipped_types();
   return {.processor = processor_settings_of(c, log.committed),
           .types = std::move(types),
-          .releases = roll_call_of(c),
-          .checkpoints = limits_of(c, page_bytes),
+          .setup = setup_settings_of(c, log),
+          .checkpoints = {.limits = limits_of(c, page_bytes),
+                          .parts = part_limit_of(c),
+                          .disk = disk_budget_of(c),
+                          .spool_part_bytes = chunks_per_spool_part * c.chunk_bytes},
           .clients = c.clients(),
-          .has_peer_port = c.peer_address.has_value(),
-          .marked_new = log.is_new && log.current_epoch == 0,
-          .is_migrated = log.migrated,
-          .is_lone_clone = c.is_lone_clone,
           .step_work = c.step_work,
           .chunk_bytes = c.chunk_bytes,
-          .max_transient_bytes = 4 * c.chunk_bytes,  // so that the small trees of the simulator are released too
-          .checkpoint_parts = part_limit_of(c),
-          .disk = disk_budget_of(c)};
+          .max_transient_bytes = 4 * c.chunk_bytes};  // so that the small trees of the simulator are released too
 }
 
 commit::settings accounts_of(const node_config& c) {

@@ -54,7 +54,7 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
       .step_work = config.step_work, .chunk_bytes = config.chunk_bytes, .subscriptions = how.subscriptions};
   all.notifier = spawn<watch_notifier_actor>(system, how.host, of_notifier, env, stats, events);
   auto of_commit = commit_settings_of(config, log, how.types, page_bytes);
-  of_commit.replayed = storage.replayed;
+  of_commit.checkpoints.replayed = storage.replayed;
   all.commit = spawn<commit_actor>(system, how.host, std::move(of_commit), env, stats, std::move(storage.database));
   all.tracker = spawn<session_tracker_actor>(system, how.host, config.tick_ms, env, stats, events);
   auto of_broadcast = broadcast_settings_of(config, storage.instance, how.starts_as_mirror);

@@ -31,14 +31,14 @@ class checkpoint_schedule {
     transactions_ += records.size();
     for (auto& r : records) {
       bytes_ += stored_bytes(r);
-      has_large_record_ |= stored_bytes(r) / 4 >= limits_.growth;
+      has_large_record_ |= is_large(stored_bytes(r));
     }
   }
   void replayed(const replayed_log& log) {
     if (log.transactions == 0) return;
     transactions_ += log.transactions;
     bytes_ += log.bytes;
-    has_large_record_ |= log.largest_record_bytes / 4 >= limits_.growth;
+    has_large_record_ |= is_large(log.largest_record_bytes);
     least_tree_bytes_ = log.tree_bytes_before;
     note_tree_size(log.tree_bytes_before);
   }
@@ -70,13 +70,13 @@ class checkpoint_schedule {
     least_tree_bytes_ = std::min(least_tree_bytes_.value_or(tree_bytes), tree_bytes);
     note_tree_size(tree_bytes);
     if (under_way_ || (transactions_ == 0 && !unfinished_)) return false;
-    // Values take whole pages, at most twice their size. A checkpoint that does not fit would end the node. However often
-    // the same values were set, it holds each once.
-    const bool at_once = wanted_ && 2 * std::min(bytes_, tree_bytes + bytes_around_entry * entries) <= free_;
+    // A checkpoint that does not fit would end the node. However often the same values were set, it holds each once.
+    const auto value_bytes = std::min(bytes_, tree_bytes + bytes_around_entry * entries);
+    const bool at_once = wanted_ && max_page_overhead * value_bytes <= free_;
     const auto grown_bytes = tree_bytes - *least_tree_bytes_;
-    const bool has_mostly_grown = grown_bytes >= std::max(limits_.growth, bytes_ / 3);
+    const bool has_mostly_grown = grown_bytes >= std::max(limits_.growth, bytes_ / max_log_per_new_byte);
     // A node with less memory that can hold the present tree must be able to copy the checkpoint, and to replay the log after it.
-    const bool is_oversized = has_large_record_ || (most_tree_bytes_ - tree_bytes) / 4 >= limits_.growth;
+    const bool is_oversized = has_large_record_ || is_large(most_tree_bytes_ - tree_bytes);
     const bool is_far = transactions_ >= limits_.max_transactions ||
                         bytes_ >= std::min(limits_.max_bytes, distance_bytes(entries, tree_bytes, room_bytes));
     if (!at_once && !has_mostly_grown && !is_oversized && !is_far && !unfinished_) return false;
@@ -91,6 +91,16 @@ class checkpoint_schedule {
 
  private:
   static constexpr std::uint64_t bytes_around_entry = 512;
+  /// Values take whole pages, which is at most twice their size.
+  static constexpr std::uint64_t max_page_overhead = 2;
+  /// If less than a third of the log is new data, the rest are updates, and a later checkpoint writes each of those only once.
+  static constexpr std::uint64_t max_log_per_new_byte = 3;
+  /// A record or a shrinkage of this many times `growth` would not fit into the memory that a smaller node keeps free.
+  static constexpr std::uint64_t large_growths = 4;
+  /// Waiting makes a restart longer, so it must at least halve the bytes written.
+  static constexpr double min_rewrite_gain = 2;
+
+  bool is_large(std::uint64_t bytes) const { return bytes / large_growths >= limits_.growth; }
 
   /// LMDB writes a page for each scattered change. So many changes wait until the log has grown by the size of the tree, and the
   /// tree is then written once. They do not wait if there is so little room that this would not halve the bytes written.
@@ -100,7 +110,7 @@ class checkpoint_schedule {
     const auto in_place_bytes =
         static_cast<double>(entries * limits_.page_bytes) *
         (static_cast<double>(distance) / static_cast<double>(std::max<std::uint64_t>(bytes_, 1)));
-    return in_place_bytes >= 2 * static_cast<double>(tree_bytes) ? distance : 0;
+    return in_place_bytes >= min_rewrite_gain * static_cast<double>(tree_bytes) ? distance : 0;
   }
 
   checkpoint_limits limits_;

@@ -16,12 +16,31 @@ class part_limit {
       : least_bytes_(least_bytes), memory_bytes_(memory_bytes) {}
 
   /// The tenth of the memory that a full node keeps free must also hold what arrives meanwhile, so its parts have half the size.
-  void fit_to_free_memory(std::size_t free_bytes) { is_memory_short_ = free_bytes / 3 < least_bytes_ / 2; }
+  void fit_to_free_memory(std::size_t free_bytes) { is_memory_short_ = free_bytes / min_free_parts < short_bytes(); }
   bool is_memory_short() const { return is_memory_short_; }
 
   std::size_t bytes(std::size_t tree_bytes) const {
-    if (is_memory_short_) return least_bytes_ / 2;
-    return std::max(least_bytes_, (memory_bytes_ - std::min(memory_bytes_, tree_bytes)) / 4);
+    if (is_memory_short_) return short_bytes();
+    return std::max(least_bytes_, (memory_bytes_ - std::min(memory_bytes_, tree_bytes)) / parts_beside_tree);
+  }
+
+  /// How many bytes of znodes may be copied for one part. Copies take twice their size while they become rows, and a tree of more
+  /// than half of the memory may not leave room for that.
+  static std::size_t max_copied_bytes(std::size_t tree_bytes, std::size_t part_bytes) {
+    const bool fills_half_of_memory = tree_bytes / parts_beside_tree > part_bytes;
+    return fills_half_of_memory ? part_bytes / copy_growth : part_bytes;
+  }
+
+  /// How many bytes of changes may wait for a later checkpoint. Beside a large tree none may, because their copies would cause the
+  /// warning that the memory is nearly full.
+  static std::size_t max_deferred_bytes(std::size_t tree_bytes, std::size_t part_bytes) {
+    // The tree may take three eighths of the memory, which leaves five eighths beside it.
+    constexpr std::size_t tree_eighths = 3;
+    constexpr std::size_t other_eighths = 8 - tree_eighths;
+    if (tree_bytes / (tree_eighths * parts_beside_tree) > part_bytes / other_eighths) return 0;
+    // The last quarter of the part is left for what changes while the copies are made.
+    constexpr std::size_t deferred_quarters = 3;
+    return part_bytes / 4 * deferred_quarters;
   }
 
   /// A part of that limit left changes behind. `log_bytes` is the growth of the transaction log since the previous part.
@@ -33,7 +52,8 @@ class part_limit {
   /// `whole_bytes` is the cost of a checkpoint of all znodes: if the parts have covered that twice, clients write faster than the
   /// checkpointer. A spool slows them down, so it waits until the transaction log needs trimming.
   bool needs_spool(std::size_t whole_bytes, std::uint64_t max_log_bytes) const {
-    return taken_bytes_ >= 2 * whole_bytes && log_bytes_ >= std::min<std::uint64_t>(memory_bytes_, max_log_bytes);
+    return taken_bytes_ >= max_passes * whole_bytes &&
+           log_bytes_ >= std::min<std::uint64_t>(memory_bytes_, max_log_bytes);
   }
 
   void reset() {
@@ -42,6 +62,17 @@ class part_limit {
   }
 
  private:
+  /// A part gets a quarter of the memory that the tree leaves. Clients, watches and the next changes need the rest.
+  static constexpr std::size_t parts_beside_tree = 4;
+  /// Memory is short when less than this many of the smaller parts are free.
+  static constexpr std::size_t min_free_parts = 3;
+  /// A copy and its row exist at the same time.
+  static constexpr std::size_t copy_growth = 2;
+  /// One pass over all znodes may be needed without any new write, so only a second one shows that the clients are faster.
+  static constexpr std::size_t max_passes = 2;
+
+  std::size_t short_bytes() const { return least_bytes_ / 2; }
+
   std::size_t least_bytes_ = SIZE_MAX;
   std::size_t memory_bytes_ = 0;
   bool is_memory_short_ = false;

@@ -29,7 +29,7 @@ ALLOWED = {
     "persistence/store": "cluster cluster/tree cluster/zab cluster/health",
     "persistence/lmdb": "persistence/store",
     "persistence/log": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb",
-    "persistence/checkpoint": "cluster/tree persistence/store persistence/lmdb",
+    "persistence/checkpoint": "cluster/tree cluster/health persistence/store persistence/lmdb",
     "persistence/directory": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
                              "persistence/checkpoint cluster/health",
     "persistence/repair": "cluster cluster/tree cluster/members cluster/zab persistence/store persistence/lmdb persistence/log "
