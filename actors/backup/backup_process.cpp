@@ -54,6 +54,7 @@ backup_process::backup_process(const node_config& config, purpose wanted) {
                        .output = output.write.get(),
                        .isolate = spawn_options::isolation::process_group,
                        .variables = {"TROUPE_BACKUP=" + print_backup(config.backup)}});
+  guard_.attach(id_);
   to_process_ = std::move(input.write);
   from_process_ = std::move(output.read);
   for (const int end : {to_process_.get(), from_process_.get()}) ::fcntl(end, F_SETFL, O_NONBLOCK);
@@ -61,7 +62,6 @@ backup_process::backup_process(const node_config& config, purpose wanted) {
 
 backup_process::~backup_process() {
   stop();
-  // SIGKILL would leave the commands of the repository running.
   constexpr auto timeout = backup_service::exit_timeout + std::chrono::milliseconds(500);
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (!is_reaped_ && !reap()) {

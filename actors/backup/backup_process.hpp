@@ -1,5 +1,6 @@
 #pragma once
-/// The node's end of one backup process (backup_service.hpp). Only the destructor waits for the process.
+/// The node's end of one backup process (backup_service.hpp). Only the destructor waits for the process. If the node dies,
+/// the kernel kills the process, so that it never changes the data directory of a node that has gone.
 
 #include <sys/types.h>
 
@@ -9,6 +10,7 @@
 
 #include "actors/backup/pipe_frames.hpp"
 #include "actors/config/configuration.hpp"
+#include "base/process_group_guard.hpp"
 #include "base/unique_fd.hpp"
 #include "cluster/backup/messages.hpp"
 
@@ -20,7 +22,8 @@ class backup_process {
 
   /// Throws std::system_error if the process cannot be started.
   explicit backup_process(const node_config&, purpose = purpose::work);
-  /// Stops a process that has not been reaped, and waits a few seconds for it, because it removes files from the data directory.
+  /// Stops a process that has not been reaped, and waits a few seconds for it, so that it can remove its temporary files. After
+  /// that time the process is killed.
   ~backup_process();
   backup_process(const backup_process&) = delete;
   backup_process& operator=(const backup_process&) = delete;
@@ -29,13 +32,14 @@ class backup_process {
   void send(const backup::work_order&);
   /// The reports that have arrived. Throws if one is malformed.
   std::vector<backup::report> receive();
-  /// Closes the pipes. The process then ends its commands and exits, as it does when the node dies.
+  /// Closes the pipes. The process then ends its commands and exits.
   void stop();
   bool stopping() const { return !to_process_; }
   /// How the process has ended; nothing while it runs.
   std::optional<std::string> reap();
 
  private:
+  process_group_guard guard_;
   pid_t id_ = 0;
   bool is_reaped_ = false;
   unique_fd to_process_;

@@ -49,6 +49,9 @@ std::optional<node_data> open_node_data(const node_config& file, const start_pla
     return std::nullopt;
   }
   data.load_time = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - opening);
+  // A backup process that was killed with its node has left its temporary files, and the next one may run on another node.
+  std::error_code ignored;
+  std::filesystem::remove_all(config.data_dir / "spool", ignored);
   auto& storage = data.storage;
   if (!storage.warning.empty()) spdlog::warn(storage.warning);
   if (const auto remark = persistence::warn_of_network(config.data_dir); !remark.empty()) spdlog::warn(remark);

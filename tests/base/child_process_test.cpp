@@ -6,7 +6,10 @@
 #include <unistd.h>
 
 #include <array>
+#include <optional>
 #include <system_error>
+
+#include "base/process_group_guard.hpp"
 
 using namespace troupe;
 
@@ -66,4 +69,18 @@ TEST_CASE("a missing program is an error that names the program") {
   const spawn_options options{.program = "/nonexistent/program", .arguments = {"nonexistent"}};
   CHECK_THROWS_WITH_AS(spawn_process(options), "cannot start /nonexistent/program: No such file or directory",
                        std::system_error);
+}
+
+TEST_CASE("a guarded process group is killed with its guard, unless it was released") {
+  auto options = shell("exec sleep 600");
+  options.isolate = spawn_options::isolation::process_group;
+  for (const bool is_released : {false, true}) {
+    std::optional<process_group_guard> guard(std::in_place);
+    const auto child = spawn_process(options);
+    guard->attach(child);
+    if (is_released) guard->release();
+    guard.reset();
+    ::kill(child, SIGTERM);  // This comes too late for a child that the guard has killed.
+    CHECK(wait_for_exit(child) == (is_released ? "signal 15" : "signal 9"));
+  }
 }

@@ -26,7 +26,7 @@ sys.path.insert(0, str(SOURCE / "tests/support"))  # other folders import this f
 import ports  # noqa: E402
 from metrics import Metrics, Values, parse_metrics  # noqa: E402
 from processes import (PATIENCE_S, alive, end_processes_of, kill_and_wait, processes_of, start_guard,  # noqa: E402
-                       wait_for_backup_processes, wait_until)
+                       wait_until)
 from reporting import ReportingResult  # noqa: E402
 from server_log import ServerLog  # noqa: E402
 from waiting import wait_for_value  # noqa: E402
@@ -293,7 +293,6 @@ class Ensemble(Nodes, External):
         """kill -9, and back when the process is gone."""
         kill_and_wait(self.pid(node))
         wait_until(lambda: not self.runs(node), "node %d is dead" % node)
-        wait_for_backup_processes(self.path(node))
 
     def restart(self, node):
         """Starts a node that does not run; does not wait."""

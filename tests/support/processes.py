@@ -62,11 +62,6 @@ def kill_and_wait(*pids):
         wait_until(lambda: not alive(pid) and len(glob.glob("/proc/%d/task/*" % pid)) <= 1, "all threads of %d have ended" % pid)
 
 
-def wait_for_backup_processes(directory):
-    """They outlive a killed node for a moment, in which they remove files from its data directory."""
-    wait_until(lambda: not processes_of(directory, "serve"), f"the backup processes of {directory} have ended")
-
-
 def end_processes_of(directory):
     end = time.monotonic() + 20
     while True:

@@ -129,8 +129,6 @@ class ZooServers(harness.Servers):
 
     def kill(self, *nodes: int) -> None:
         self.stop(*nodes, number=signal.SIGKILL)
-        for node in nodes or self.nodes:
-            harness.wait_for_backup_processes(self.path(node))
 
     def stop(self, *nodes: int, number: int | None = None) -> None:
         """Signals the nodes at the same moment, by default with SIGTERM, and waits until they have exited."""

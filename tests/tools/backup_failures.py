@@ -309,6 +309,21 @@ class GracefulStop(ScheduledBackups):
         if harness.alive(worker):  # Its priority is low, so it may starve on a busy machine.
             self.assertIn(f"stopping before the backup process {worker} has ended", self.ensemble.server_log().flushed())
 
+    def test_by_sigkill_ends_the_backup_process_and_its_command(self):
+        started = self.dir / "started"
+        self.start(place=f'put = "echo $$ > {started}.new; mv {started}.new {started}; sleep 600", get = "false", list = "true", remove = "true"')
+        self.client()
+        self.wait_until("the upload", started.exists)
+        worker, command = self.backup_process(), int(started.read_text())
+        os.kill(worker, signal.SIGSTOP)  # Now only the kernel can end it.
+        self.ensemble.kill(1)
+        self.wait_until("the end of both processes", lambda: not harness.alive(worker) and not harness.alive(command))
+        spool = pathlib.Path(self.ensemble.data(1), "spool")
+        self.assertTrue(any(spool.iterdir()))
+        self.ensemble.configure(1, {"backup": None})  # A new backup process would empty the folder too.
+        self.ensemble.restart(1)
+        self.wait_until("the removal of the temporary files", lambda: not spool.exists())
+
     def test_names_a_backup_process_that_does_not_end(self):
         self.start()
         self.archive(self.client())

@@ -9,11 +9,13 @@
 #include <atomic>
 #include <cerrno>
 #include <chrono>
+#include <optional>
 #include <sstream>
 #include <system_error>
 #include <thread>
 
 #include "base/child_process.hpp"
+#include "base/process_group_guard.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/repository/target.hpp"
 #include "persistence/store/file_io.hpp"
@@ -52,13 +54,14 @@ std::string last_line(const std::string& text) {
   return last;
 }
 
-/// A process of its own group, so that all that it started can be ended with it.
+/// A process of its own group, so that all that it started can be ended with it, also if this process is killed.
 class child {
  public:
   child(const std::string& command, const fs::path& directory, const fs::path& output, const fs::path& errors) {
     const auto output_file = persistence::open_file(output, O_WRONLY | O_CREAT | O_EXCL);
     const auto errors_file = persistence::open_file(errors, O_WRONLY | O_CREAT | O_EXCL);
     try {
+      guard_.emplace();
       // The command may contain a token, and every user can read the arguments of a process.
       id_ = spawn_process({.program = "/bin/sh",
                            .arguments = {"sh", "-c", R"(eval "unset TROUPE_COMMAND; $TROUPE_COMMAND")"},
@@ -68,6 +71,7 @@ class child {
                            .directory = directory.string(),
                            .isolate = spawn_options::isolation::process_group,
                            .variables = {"TROUPE_COMMAND=" + command}});
+      guard_->attach(id_);
     } catch (const std::system_error& e) {
       throw storage_error("cannot run a command: " + e.code().message());
     }
@@ -84,11 +88,13 @@ class child {
   bool ended(int& status) {
     const auto found = ::waitpid(id_, &status, WNOHANG);
     ended_ = found == id_ || (found < 0 && errno != EINTR);
+    if (ended_) guard_->release();  // A command may leave a helper running, such as an agent for keys.
     if (ended_ && found < 0) fail_file("/bin/sh", "get the exit status of a repository command", errno);
     return ended_;
   }
 
  private:
+  std::optional<process_group_guard> guard_;
   pid_t id_ = 0;
   bool ended_ = false;
 };
