@@ -106,12 +106,12 @@ class chunk_packer {
 
 }  // namespace
 
-void copy_checkpoint(lmdb_state& base, tree::database& changed, state_store& into, const progress& report) {
+void copy_checkpoint(const row_source& base, tree::database& changed, state_store& into, const progress& report) {
   const auto make_chunks = [&](const std::function<void(zab::snap_chunk)>& give) {
     pending_changes changes(changed);
     chunk_packer chunks(changed, give);
     row_merger merger([&] { return changes.next(); }, [&](const stored_entry& row) { chunks.add(row); });
-    base.for_each_row([&](const stored_entry& row) { merger.add(row); });
+    base([&](const stored_entry& row) { merger.add(row); });
     merger.finish();
     chunks.finish();
   };
@@ -121,6 +121,10 @@ void copy_checkpoint(lmdb_state& base, tree::database& changed, state_store& int
     report(chunk.percent, 100);
     into.install_chunk(chunk);
   });
+}
+
+void copy_checkpoint(lmdb_state& base, tree::database& changed, state_store& into, const progress& report) {
+  copy_checkpoint([&](const row_visitor& visit) { base.for_each_row(visit); }, changed, into, report);
 }
 
 }  // namespace troupe::persistence

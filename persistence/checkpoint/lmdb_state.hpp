@@ -25,6 +25,8 @@ namespace troupe::persistence {
 inline std::size_t index_of(tree::table t) { return static_cast<std::size_t>(t); }
 
 class sorted_rows;
+class tree_loader;
+struct znode_batch;
 
 class lmdb_state : public state_store {
  public:
@@ -99,11 +101,10 @@ class lmdb_state : public state_store {
   void require_sum(const state_sum& found) const;
   // lmdb_state_loading.cpp
   struct serials;
-  struct znodes_read;
   std::unique_ptr<tree::database> load_unguarded(const progress&);
-  void load_table(tree::database&, tree::table, state_sum&);
-  void load_znodes(tree::database&, state_sum&, const progress&);
-  znodes_read read_znodes(const serials&, std::shared_ptr<tree::slabs>, std::vector<serials>& rest);
+  void load_table(tree_loader&, tree::table);
+  void load_znodes(tree_loader&, const progress&);
+  znode_batch read_znodes(const serials&, std::shared_ptr<tree::slabs>, std::vector<serials>& rest);
   std::string_view verified(tree::table, std::uint64_t key, std::string_view stored) const;
   void forget_places();
 

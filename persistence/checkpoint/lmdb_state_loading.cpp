@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "base/made_in_order.hpp"
-#include "cluster/tree/made_znodes.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
+#include "persistence/checkpoint/tree_loader.hpp"
 #include "persistence/lmdb/read_ahead.hpp"
 #include "persistence/lmdb/row_prefetch.hpp"
 
@@ -27,26 +27,19 @@ struct lmdb_state::serials {
   std::uint64_t first, last;
 };
 
-struct lmdb_state::znodes_read {
-  tree::made_znodes made;
-  state_sum sum;
-  std::size_t bytes = 0;
-};
-
-void lmdb_state::load_table(tree::database& into, tree::table t, state_sum& found) {
+void lmdb_state::load_table(tree_loader& into, tree::table t) {
   const auto txn = env_->begin(table_txn::mode::read);
   const auto c = txn->cursor(index_of(t));
   for (bool any = c->first(); any; any = c->next()) {
-    const auto bytes = verified(t, c->key(), c->value());
-    found.add(t, c->key(), c->value());
-    into.load(t, c->key(), bytes);
+    verified(t, c->key(), c->value());
+    into.add({t, c->key(), c->value()});
   }
 }
 
-lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shared_ptr<tree::slabs> memory,
-                                                std::vector<serials>& rest) {
+znode_batch lmdb_state::read_znodes(const serials& wanted, std::shared_ptr<tree::slabs> memory,
+                                    std::vector<serials>& rest) {
   constexpr auto nodes = tree::table::nodes;
-  znodes_read out{tree::made_znodes(std::move(memory)), {}};
+  znode_batch out(std::move(memory));
   const auto txn = env_->begin(table_txn::mode::read);
   const auto c = txn->cursor(index_of(nodes));
   std::size_t taken = 0;
@@ -60,15 +53,13 @@ lmdb_state::znodes_read lmdb_state::read_znodes(const serials& wanted, std::shar
       break;
     }
     ahead.before(c->value());
-    const auto bytes = verified(nodes, c->key(), c->value());
-    out.sum.add(nodes, c->key(), c->value());
-    out.bytes += c->value().size();
-    out.made.add(c->key(), bytes);
+    verified(nodes, c->key(), c->value());
+    out.add(c->key(), c->value());
   }
   return out;
 }
 
-void lmdb_state::load_znodes(tree::database& into, state_sum& found, const progress& told) {
+void lmdb_state::load_znodes(tree_loader& into, const progress& told) {
   serials all{};
   {
     const auto txn = env_->begin(table_txn::mode::read);
@@ -93,7 +84,7 @@ void lmdb_state::load_znodes(tree::database& into, state_sum& found, const progr
   for (std::size_t i = 0; i < threads; ++i) memory.push_back(std::make_shared<tree::slabs>(threads > 1));
   std::vector<std::size_t> since_drop(threads);
   const auto read_range = [&](std::size_t thread, const serials& wanted) {
-    made_in_order<serials, znodes_read>::made out;
+    made_in_order<serials, znode_batch>::made out;
     out.result = read_znodes(wanted, memory[thread], out.rest);
     // While the tree grows, the pages that it came from need not count as well.
     since_drop[thread] += out.result.bytes;
@@ -103,37 +94,34 @@ void lmdb_state::load_znodes(tree::database& into, state_sum& found, const progr
     }
     return out;
   };
-  made_in_order<serials, znodes_read> work(pieces, threads - 1, read_range, max_ranges_ahead);
-  work.use([&](znodes_read next) {
-    found.count += next.sum.count;
-    found.hash += next.sum.hash;
-    into.load(std::move(next.made));
-    told(found.count, rows());
+  made_in_order<serials, znode_batch> work(pieces, threads - 1, read_range, max_ranges_ahead);
+  work.use([&](znode_batch next) {
+    into.add(std::move(next));
+    told(into.sum().count, rows());
   });
 }
 
 std::unique_ptr<tree::database> lmdb_state::load_unguarded(const progress& told) {
-  auto out = std::make_unique<tree::database>();
-  if (zxid_ == 0) return out;
+  if (zxid_ == 0) return std::make_unique<tree::database>();
   read_ahead(*env_, true);
   prefetch(*env_);
   const auto prefetching = env_->used_bytes() < share_from ? std::jthread() : prefetch_whole(*env_);
-  if (sum_) out->expect(sum_->count);
-  state_sum found;
+  tree_loader loader(rows());
+  std::unique_ptr<tree::database> out;
   try {
     for (auto t : table_order)
       if (t == tree::table::nodes)
-        load_znodes(*out, found, told);
+        load_znodes(loader, told);
       else
-        load_table(*out, t, found);
-    require_sum(found);
-    out->loaded(zxid_);
+        load_table(loader, t);
+    require_sum(loader.sum());
+    out = loader.finish(zxid_);
   } catch (const storage_error&) {
     throw;
   } catch (const std::runtime_error& e) {
     throw data_damage(env_->file().string() + ": " + e.what());
   }
-  sum_ = found;
+  sum_ = loader.sum();
   env_->drop_resident();
   read_ahead(*env_, false);
   return out;

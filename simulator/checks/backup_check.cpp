@@ -82,7 +82,7 @@ void backup_check::restore_at_random() {
 void backup_check::restore(const backup::store& store, const backup::contents& all, const backup::manifest& base,
                            zxid_t zxid, bool must_succeed) {
   const auto moment = "the backup " + base.name + ", restored to " + persistence::zxid_text(zxid) + ", ";
-  std::unique_ptr<backup::replay> restored;
+  std::unique_ptr<backup::restored_tree> restored;
   try {
     restored = backup::restore(store, all, base, {zxid, {}});
   } catch (const std::exception& e) {

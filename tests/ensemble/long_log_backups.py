@@ -47,10 +47,10 @@ class ScatteredUpdates(resident_memory.MeasuredTest):
         self.assertGreater(records, 200, "the log is not long")
         with self.subTest("the log is not held in memory"):
             self.assertLess(peak, 24 * MIB)
-        with self.subTest("a restore writes each page at most twice"):
+        with self.subTest("a restore writes each page once"):
             restored = os.path.join(self.ensemble.directory, "restored")
             _, written = self.usage_of("restore", "--repository=%s" % repository, "--into=" + restored)
-            self.assertLess(written, 200 * MIB)
+            self.assertLess(written, 100 * MIB)
         self.ensemble.restart(1)
         self.ensemble.wait_for_all()
         with self.subTest("a running node takes a checkpoint first"):

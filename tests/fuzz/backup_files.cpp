@@ -9,7 +9,7 @@
 
 #include "persistence/backup/ownership/lineage.hpp"
 #include "persistence/backup/repository/container.hpp"
-#include "persistence/backup/repository/replay.hpp"
+#include "persistence/backup/repository/restored_tree.hpp"
 #include "persistence/backup/repository/sealing.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/tables.hpp"
@@ -33,17 +33,20 @@ std::string encrypted(std::string_view plain, const backup::secret& key) {
   return file;
 }
 
-void restore_parts(backup::container_reader& parts, backup::replay& into) {
+backup::restored_tree restore_parts(backup::container_reader& parts) {
+  persistence::tree_loader rows;
   zxid_t checkpoint = 0;
   auto next = parts.next();
   for (; next && next->first == backup::part::rows; next = parts.next()) {
-    into.add_rows(shared_bytes::copy_of(next->second));
+    persistence::for_each_entry(shared_bytes::copy_of(next->second),
+                                [&](const persistence::stored_entry& row) { rows.add(row); });
     checkpoint = make_zxid(1, 1);
   }
-  into.rows_end(checkpoint);
+  backup::restored_tree into(std::move(rows), checkpoint);
   for (; next; next = parts.next())
     backup::for_each_record(next->second, [&](const log_record& record) { into.apply(record); });
   backup::parse_label(parts.label());
+  return into;
 }
 
 void fuzz_one(std::string_view bytes) {
@@ -60,16 +63,16 @@ void fuzz_one(std::string_view bytes) {
   if ((modes & 4) != 0) file.resize(changed_at % file.size());
 
   fuzz::input pieces(file);
-  backup::replay restored;
+  std::optional<backup::restored_tree> restored;
   try {
     backup::opener plain(key, [&] { return pieces.bytes((modes & 8) != 0 ? 7 : file.size()); });
     backup::container_reader parts([&] { return plain.next(); });
-    restore_parts(parts, restored);
+    restored.emplace(restore_parts(parts));
   } catch (const std::runtime_error&) {
     return;
   }
   FUZZ_CHECK(!key || file == intact);
-  fuzz::check_tree(restored.tree());
+  fuzz::check_tree(restored->tree());
 }
 
 }  // namespace

@@ -9,7 +9,6 @@
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"
-#include "persistence/store/unfinished_store.hpp"
 
 namespace troupe::backup {
 
@@ -169,7 +168,7 @@ void ensemble_restore::require_fitting_mark(const restore_point& point) const {
       refuse_reused_mark(mark, "names a timeline of the repository that began at another moment");
 }
 
-/// The log of a node may fill a gap, so restore_tree() judges the gap only after it has tried that.
+/// The log of a node may fill a gap, so complete() judges the gap only after it has tried that.
 moment ensemble_restore::archived_moment() const {
   auto when = request_.when;
   if ((when.zxid || when.time_ms) && !request_.logs.empty()) when.allow_gap = true;
@@ -198,7 +197,7 @@ epoch_t ensemble_restore::choose_epoch() const {
   return first_epoch(sources, planned_ms_);
 }
 
-restore_point ensemble_restore::point_of(const replay& restored) const {
+restore_point ensemble_restore::point_of(const restored_tree& restored) const {
   const auto& when = request_.when;
   restore_point point{.zxid = restored.tree().zxid(),
                       .time_ms = restored.time_ms() != 0 ? restored.time_ms() : base_.checkpoint_ms,
@@ -215,27 +214,25 @@ restore_point ensemble_restore::point_of(const replay& restored) const {
   return point;
 }
 
-restore_plan ensemble_restore::restore_tree(const std::vector<std::filesystem::path>& logs,
-                                            persistence::state_store* copy, const progress& told) const {
+restore_point ensemble_restore::complete(restored_tree& restored,
+                                         const std::vector<std::filesystem::path>& logs) const {
   const auto& when = request_.when;
-  restore_plan made{restore(env_.repository(), all_, base_, archived_moment(), copy, told)};
-  made.point = point_of(*made.restored);
-  if (!logs.empty() && (when.zxid || when.time_ms) && made.point.zxid == all_.end_of(base_) &&
-      when.zxid != made.point.zxid) {
-    const auto continued = continue_from_logs(env_, logs, base_, when, *made.restored);
-    if (copy != nullptr) persistence::write_changes_in_steps(made.restored->tree(), *copy);
-    made.point = point_of(*made.restored);
-    made.point.continued_from = continued.source;
-    const bool is_complete = continued.passes_moment || when.zxid == made.point.zxid;
-    if (is_complete || !continued.source.empty()) made.point.archive_ends_early = !is_complete;
-    if (!is_complete && !when.allow_gap) require_end_of_history(all_, base_, when, made.point.zxid);
+  auto point = point_of(restored);
+  if (!logs.empty() && (when.zxid || when.time_ms) && point.zxid == all_.end_of(base_) && when.zxid != point.zxid) {
+    const auto continued = continue_from_logs(env_, logs, base_, when, restored);
+    point = point_of(restored);
+    point.continued_from = continued.source;
+    const bool is_complete = continued.passes_moment || when.zxid == point.zxid;
+    if (is_complete || !continued.source.empty()) point.archive_ends_early = !is_complete;
+    if (!is_complete && !when.allow_gap) require_end_of_history(all_, base_, when, point.zxid);
   }
-  require_fitting_mark(made.point);
-  return made;
+  require_fitting_mark(point);
+  return point;
 }
 
 restore_plan ensemble_restore::plan(const progress& told) const {
-  auto made = restore_tree(request_.logs, nullptr, told);
+  restore_plan made{restore(env_.repository(), all_, base_, archived_moment(), told)};
+  made.point = complete(*made.restored, request_.logs);
   made.point.znodes -= persistence::ephemeral_paths(made.restored->tree()).size();
   for (const auto& directory : request_.into)
     if (auto found = inspect_replaced(env_, directory)) made.replaced.push_back(std::move(*found));
@@ -257,9 +254,8 @@ restore_result ensemble_restore::fill(const std::vector<std::filesystem::path>& 
   const auto parent = parent_in_repository(env_, base_);
   auto logs = request_.logs;
   const auto write = [&](persistence::state_store& to) {
-    const auto made = restore_tree(logs, &to, told);
-    const auto& restored = made.restored;
-    result.point = made.point;
+    const auto restored = restore_into(to, env_.repository(), all_, base_, archived_moment(), told,
+                                       [&](restored_tree& archived) { result.point = complete(archived, logs); });
     persistence::begin_new_history(restored->tree(), epoch_, to);
     result.point.znodes = restored->tree().node_count();
     told(1, 1);  // the last moment at which the restore can be interrupted

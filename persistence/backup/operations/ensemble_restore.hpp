@@ -42,7 +42,7 @@ struct replaced_data {
 };
 
 struct restore_plan {
-  std::unique_ptr<replay> restored;
+  std::unique_ptr<restored_tree> restored;
   restore_point point{};
   std::vector<replaced_data> replaced{};
 };
@@ -77,11 +77,11 @@ class ensemble_restore {
   void require_fitting_mark(const restore_point&) const;
   bool is_requested_moment(const restore_point&) const;
   moment archived_moment() const;
-  restore_plan restore_tree(const std::vector<std::filesystem::path>& logs, persistence::state_store* copy,
-                            const progress&) const;
+  /// Applies what only the logs of the nodes have, and checks that the tree has reached the requested moment.
+  restore_point complete(restored_tree&, const std::vector<std::filesystem::path>& logs) const;
   void stop_before_unreadable_timeline();
   epoch_t choose_epoch() const;
-  restore_point point_of(const replay&) const;
+  restore_point point_of(const restored_tree&) const;
 
   environment& env_;
   restore_request request_;

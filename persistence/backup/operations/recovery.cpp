@@ -160,12 +160,12 @@ void recovery::read_repository(const progress& told) try {
   archive_.taken_by = base.source;
   const auto start = choose_base(all, {}, {});
   survivors_->release_tree();
-  const auto restored = restore(from, all, start, {.allow_gap = true}, nullptr, told);
+  const auto restored = restore(from, all, start, {.allow_gap = true}, told);
   describe_tree(archive_, restored->tree(), restored->time_ms() != 0 ? restored->time_ms() : base.checkpoint_ms);
   archive_.rows = [&from, all, start, of_data = rebuilt_](persistence::state_store& to, const progress& written) {
     of_data->tree.reset();
     release_free_memory();
-    return restore(from, all, start, {.allow_gap = true}, &to, written)->take_tree();
+    return restore_into(to, from, all, start, {.allow_gap = true}, written)->take_tree();
   };
   repository_.end.epochs = archive_.epochs;
   repository_.end.last = archive_.zxid;

@@ -36,7 +36,7 @@ auto logs_beyond(environment& env, const std::vector<std::filesystem::path>& dat
 }  // namespace
 
 log_continuation continue_from_logs(environment& env, const std::vector<std::filesystem::path>& data,
-                                    const manifest& base, const moment& when, replay& restored) {
+                                    const manifest& base, const moment& when, restored_tree& restored) {
   log_continuation result;
   std::string problem;
   for (const auto& candidate : logs_beyond(env, data, base, restored.tree())) {

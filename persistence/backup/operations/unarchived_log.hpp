@@ -14,6 +14,6 @@ struct log_continuation {
 /// `restored` is at the end of the archive of `base`. Continues it from the data directories of the same history.
 /// Throws archive_gap if one of them has later transactions that cannot be reached, unless the moment allows a gap.
 log_continuation continue_from_logs(environment&, const std::vector<std::filesystem::path>& data, const manifest& base,
-                                    const moment&, replay& restored);
+                                    const moment&, restored_tree& restored);
 
 }  // namespace troupe::backup

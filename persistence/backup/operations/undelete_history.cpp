@@ -203,7 +203,7 @@ undelete_plan undelete_history::state_at(const moment& when, const progress& tol
   const auto base = choose_base(all_, request_.base_name, in_archive);
   require_related_to_newest(all_, base);
   if (live_end_ != 0 && all_.end_of(base) == archived()) in_archive.allow_gap = true;
-  auto restored = restore(store_, all_, base, in_archive, nullptr, told);
+  auto restored = restore(store_, all_, base, in_archive, told);
   bool done = restored->tree().zxid() != archived();
   time_limit limit(when.time_ms);
   if (!done || when.time_ms)

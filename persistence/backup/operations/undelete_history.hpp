@@ -39,7 +39,7 @@ struct undelete_request {
 struct undelete_plan {
   std::optional<deletion> undone;  ///< nothing if the request names a moment, or copies
   restore_point point;
-  std::unique_ptr<replay> earlier;
+  std::unique_ptr<restored_tree> earlier;
 };
 
 /// Throws archive_gap if missing transactions could change the result, unless the request allows gaps.

@@ -5,13 +5,13 @@
 
 #include "persistence/backup/ownership/lineage.hpp"
 #include "persistence/backup/repository/node_log.hpp"
-#include "persistence/backup/repository/replay.hpp"
+#include "persistence/backup/repository/restored_tree.hpp"
 
 namespace troupe::backup {
 
 class log_junction {
  public:
-  log_junction(const replay& restored, const log_piece& file)
+  log_junction(const restored_tree& restored, const log_piece& file)
       : end_(restored.tree().zxid()), end_ms_(restored.time_ms()), file_after_(file.after) {
     tree_.epochs.append(end_, restored.tree().epochs().last_id());
   }

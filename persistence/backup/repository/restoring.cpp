@@ -10,7 +10,7 @@
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/log_junction.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
-#include "persistence/store/unfinished_store.hpp"
+#include "persistence/checkpoint/checkpoint_copy.hpp"
 
 namespace troupe::backup {
 
@@ -37,9 +37,8 @@ bool is_worth_threads(const store& from, const manifest& base) {
 }
 
 /// A wrong checksum takes precedence over the errors of `read`, because it explains them.
-void read_verified(const store& from, const manifest& base, const std::function<void(container_reader&)>& read,
-                   const progress& told) {
-  const auto file = from.open(base);
+void read_verified(const store& from, const manifest& base, const saved_file& file,
+                   const std::function<void(container_reader&)>& read, const progress& told) {
   const auto check = [&] { file.check_sum(base, no_progress); };
   if (!is_worth_threads(from, base)) {
     check();
@@ -57,62 +56,37 @@ void read_verified(const store& from, const manifest& base, const std::function<
 
 using unpacked = std::pair<part, shared_bytes>;
 
-/// Rows go to an empty store as they are. The last of them must be marked, so that one always waits.
-class copier {
- public:
-  copier(persistence::state_store* to, zxid_t checkpoint) : to_(to), checkpoint_(checkpoint) {}
-  void add(const unpacked& next) {
-    if (to_ == nullptr || next.first != part::rows) return;
-    if (!waiting_.empty()) install(false);
-    waiting_ = next.second;
-  }
-  void finish() {
-    if (!waiting_.empty()) install(true);
-  }
-
- private:
-  void install(bool last) { to_->install_chunk({checkpoint_, index_++, last, std::exchange(waiting_, {})}); }
-
-  persistence::state_store* to_;
-  zxid_t checkpoint_;
-  std::uint32_t index_ = 0;
-  shared_bytes waiting_;  ///< empty: none
-};
-
 /// One file after another; the records end where the moment is.
 class restoration {
  public:
-  restoration(const store& from, replay& to, const moment& when) : from_(from), to_(to), when_(when) {}
+  /// A scheduled restore test must grow in steps, because it checks the free memory between them. So it expects no rows.
+  restoration(const store& from, const manifest& base, const moment& when)
+      : from_(from),
+        when_(when),
+        rows_(is_worth_threads(from, base) ? std::min<std::uint64_t>(base.rows, base.bytes) : 0) {}
 
-  /// Unpacking, the tree and the copy keep a thread each busy, if there is much.
-  void read_base(container_reader& parts, const manifest& m, persistence::state_store* copy) {
-    const bool much = is_worth_threads(from_, m);
-    // A scheduled restore test must grow in steps, because it checks the free memory between them.
-    if (much) to_.tree().expect(std::min<std::uint64_t>(m.rows, m.bytes));
+  /// Unpacking and the tree keep a thread each busy, if there is much.
+  void read_base(container_reader& parts, const manifest& m) {
     const auto unpack = [&](const std::function<void(unpacked)>& give) {
       while (auto next = parts.next()) give({next->first, shared_bytes::take(std::move(next->second))});
     };
-    const auto build = [&](const std::function<void(unpacked)>& give) {
-      persistence::hand_over<unpacked>(much, unpack, [&](unpacked next) {
-        add_base(next, m.checkpoint);
-        give(std::move(next));
-      });
-      end_rows(m.checkpoint);
-    };
-    copier rows(copy, m.checkpoint);
-    persistence::hand_over<unpacked>(much && copy != nullptr, build, [&](const unpacked& next) { rows.add(next); });
-    rows.finish();
+    persistence::hand_over<unpacked>(is_worth_threads(from_, m), unpack,
+                                     [&](const unpacked& next) { add_base(next, m.checkpoint); });
+    end_rows(m.checkpoint);
   }
   void read_log(container_reader& parts, const manifest& base, const log_piece& file) {
     last_listed_ = file.last;
     junction_.reset();
-    if (!done_) junction_.emplace(to_, file);
+    if (!done_) junction_.emplace(*to_, file);
     for (auto next = parts.next(); next; next = parts.next()) add_records(next->second);
     require_log_of(base, parts.label());
     if (junction_) junction_->finish(parts.label());
   }
   time_limit& limit() { return limit_; }
   bool done() const { return done_; }
+  /// These two require that the base backup has been read.
+  zxid_t zxid() const { return to_->tree().zxid(); }
+  std::unique_ptr<restored_tree> take_result() { return std::move(to_); }
 
  private:
   static constexpr std::size_t records_in_a_step = 100;
@@ -122,17 +96,17 @@ class restoration {
       end_rows(checkpoint);
       return add_records(next.second.view());
     }
-    if (rows_ended_) throw std::runtime_error("the file is corrupted: checkpoint rows follow its log records");
-    to_.add_rows(next.second);
+    if (to_) throw std::runtime_error("the file is corrupted: checkpoint rows follow its log records");
+    persistence::for_each_entry(next.second, [&](const persistence::stored_entry& row) { rows_.add(row); });
     from_.step_done();
   }
   void end_rows(zxid_t checkpoint) {
-    if (!std::exchange(rows_ended_, true)) to_.rows_end(checkpoint);
+    if (!to_) to_ = std::make_unique<restored_tree>(std::move(rows_), checkpoint);
     compare_digest();
   }
   void compare_digest() const {
     const auto& expected = when_.digest;
-    if (expected.zxid == 0 || to_.tree().zxid() != expected.zxid || to_.tree().sum() == expected.sum) return;
+    if (expected.zxid == 0 || to_->tree().zxid() != expected.zxid || to_->tree().sum() == expected.sum) return;
     throw storage_error("the restored tree differs from the running ensemble's digest at " + zxid_text(expected.zxid));
   }
   void add_records(std::string_view records) {
@@ -140,25 +114,26 @@ class restoration {
     log_records batch;
     for_each_record(records, [&](log_record r) { batch.push_back(std::move(r)); });
     for (const auto& r : batch) {
-      tree::look_ahead(to_.tree(), batch, r, [](const log_record& next) { return tree::likely_path(next.payload); });
+      tree::look_ahead(to_->tree(), batch, r, [](const log_record& next) { return tree::likely_path(next.payload); });
       if (junction_) junction_->add(r);
-      if (r.zxid <= to_.tree().zxid() || r.zxid > last_listed_) continue;
+      if (r.zxid <= to_->tree().zxid() || r.zxid > last_listed_) continue;
       done_ = done_ || is_later(r, when_);
       if (done_) limit_.add_left_out(r);
-      if (!done_) to_.apply(r);
+      if (!done_) to_->apply(r);
       compare_digest();
       if (++records_ % records_in_a_step == 0) from_.step_done();
     }
   }
 
   const store& from_;
-  replay& to_;
   const moment& when_;
+  persistence::tree_loader rows_;
+  std::unique_ptr<restored_tree> to_;  ///< null until all rows are loaded
   time_limit limit_{when_.zxid ? std::nullopt : when_.time_ms};
   zxid_t last_listed_ = INT64_MAX;  ///< a merged file may go beyond the listing
   std::optional<log_junction> junction_;
   std::size_t records_ = 0;
-  bool rows_ended_ = false, done_ = false;
+  bool done_ = false;
 };
 
 std::string hint_of(const manifest& m, zxid_t good) {
@@ -215,6 +190,67 @@ const manifest* base_before(const store& from, const contents& all, const manife
   return found == all.bases.rend() ? nullptr : &*found;
 }
 
+/// `base_file` keeps the file of the base backup, unless it is null. A downloaded file is otherwise removed before the log is read.
+std::unique_ptr<restored_tree> rebuild(const store& from, const contents& all, const manifest& m, const moment& when,
+                                       const progress& told, std::optional<saved_file>* base_file) {
+  // Only the records have times; any other request can be refused before the work.
+  if (!when.time_ms) require_nothing_later(all, m, when);
+  restoration to(from, m, when);
+  const auto log = log_to_apply(all, m, when);
+  // A list of the store tells no sizes.
+  constexpr std::uint64_t bytes_of_a_piece = 256 << 10;
+  const auto all_bytes = m.bytes + log.size() * bytes_of_a_piece;
+  std::optional<saved_file> file(from.open(m));
+  read_verified(
+      from, m, *file, [&](container_reader& parts) { to.read_base(parts, m); },
+      [&](std::uint64_t done, std::uint64_t) { told(done, all_bytes); });
+  if (base_file != nullptr) base_file->emplace(std::move(*file));
+  file.reset();
+  from.read_ahead(log);
+  auto bytes_done = m.bytes;
+  for (const auto& piece : log) {
+    told(bytes_done, all_bytes);
+    bytes_done += bytes_of_a_piece;
+    if (when.zxid && (to.done() || to.zxid() >= *when.zxid)) break;
+    const bool only_for_times = to.done();
+    const auto good = to.zxid();
+    try {
+      read_or_merged(from, piece, [&](container_reader& parts) { to.read_log(parts, m, piece); });
+    } catch (const damaged_file& e) {
+      if (only_for_times) break;  // Nothing after this file could be restored.
+      throw damaged_file(e.what() + hint_of(m, good));
+    } catch (const unreadable_file& e) {
+      if (only_for_times && e.kind() == problem_kind::key_mismatch) break;
+      throw unreadable_file(e.what() + hint_of(m, good), e.kind());
+    } catch (const storage_error& e) {
+      throw storage_error(e.what() + hint_of(m, good));
+    }
+    if (!to.done() && to.zxid() != piece.last)
+      throw damaged_file(piece.name() + ": ends at " + zxid_text(to.zxid()) + hint_of(m, good));
+  }
+  if (when.time_ms && !when.zxid && to.done()) add_later_backups(from, all, m, to.limit());
+  to.limit().require_unambiguous(to.zxid());
+  if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
+  if (to.zxid() == 0) throw storage_error("the backup " + m.name + " is empty");
+  return to.take_result();
+}
+
+/// Reads the checkpoint of a base backup for the second time. Its rows must be those that the tree was built from.
+void reread_rows(const saved_file& file, const persistence::state_sum& expected,
+                 const persistence::row_visitor& visit) {
+  const auto read = [&](container_reader& parts) {
+    persistence::state_sum found;
+    for (auto next = parts.next(); next && next->first == part::rows; next = parts.next())
+      persistence::for_each_entry(shared_bytes::take(std::move(next->second)),
+                                  [&](const persistence::stored_entry& row) {
+                                    found.add(row.where, row.key, row.stored);
+                                    visit(row);
+                                  });
+    if (found != expected) throw std::runtime_error("the file has changed during the restore; run the command again");
+  };
+  file.read(read, no_progress);
+}
+
 }  // namespace
 
 void read_or_merged(const store& from, const log_piece& piece, const std::function<void(container_reader&)>& read) {
@@ -249,47 +285,20 @@ std::optional<manifest> choose(const contents& all, const moment& when) {
   return intact != all.bases.rend() ? *intact : *found;
 }
 
-std::unique_ptr<replay> restore(const store& from, const contents& all, const manifest& m, const moment& when,
-                                persistence::state_store* copy, const progress& told) {
-  // Only the records have times; any other request can be refused before the work.
-  if (!when.time_ms) require_nothing_later(all, m, when);
-  auto out = std::make_unique<replay>();
-  restoration to(from, *out, when);
-  const auto log = log_to_apply(all, m, when);
-  // A list of the store tells no sizes.
-  constexpr std::uint64_t bytes_of_a_piece = 256 << 10;
-  const auto all_bytes = m.bytes + log.size() * bytes_of_a_piece;
-  read_verified(
-      from, m, [&](container_reader& parts) { to.read_base(parts, m, copy); },
-      [&](std::uint64_t done, std::uint64_t) { told(done, all_bytes); });
-  from.read_ahead(log);
-  auto bytes_done = m.bytes;
-  for (const auto& piece : log) {
-    told(bytes_done, all_bytes);
-    bytes_done += bytes_of_a_piece;
-    if (when.zxid && (to.done() || out->tree().zxid() >= *when.zxid)) break;
-    const bool only_for_times = to.done();
-    const auto good = out->tree().zxid();
-    try {
-      read_or_merged(from, piece, [&](container_reader& parts) { to.read_log(parts, m, piece); });
-    } catch (const damaged_file& e) {
-      if (only_for_times) break;  // Nothing after this file could be restored.
-      throw damaged_file(e.what() + hint_of(m, good));
-    } catch (const unreadable_file& e) {
-      if (only_for_times && e.kind() == problem_kind::key_mismatch) break;
-      throw unreadable_file(e.what() + hint_of(m, good), e.kind());
-    } catch (const storage_error& e) {
-      throw storage_error(e.what() + hint_of(m, good));
-    }
-    if (!to.done() && out->tree().zxid() != piece.last)
-      throw damaged_file(piece.name() + ": ends at " + zxid_text(out->tree().zxid()) + hint_of(m, good));
-  }
-  if (when.time_ms && !when.zxid && to.done()) add_later_backups(from, all, m, to.limit());
-  to.limit().require_unambiguous(out->tree().zxid());
-  if (when.time_ms && !to.done()) require_nothing_later(all, m, when);
-  if (out->tree().zxid() == 0) throw storage_error("the backup " + m.name + " is empty");
-  if (copy != nullptr) persistence::write_changes_in_steps(out->tree(), *copy);
-  return out;
+std::unique_ptr<restored_tree> restore(const store& from, const contents& all, const manifest& m, const moment& when,
+                                       const progress& told) {
+  return rebuild(from, all, m, when, told, nullptr);
+}
+
+std::unique_ptr<restored_tree> restore_into(persistence::state_store& into, const store& from, const contents& all,
+                                            const manifest& m, const moment& when, const progress& told,
+                                            const std::function<void(restored_tree&)>& extend) {
+  std::optional<saved_file> base_file;
+  auto restored = rebuild(from, all, m, when, persistence::part_of(told, 0, 2), &base_file);
+  if (extend) extend(*restored);
+  const auto rows = [&](const persistence::row_visitor& visit) { reread_rows(*base_file, restored->rows(), visit); };
+  persistence::copy_checkpoint(rows, restored->tree(), into, persistence::part_of(told, 1, 2));
+  return restored;
 }
 
 void for_each_record(const store& from, const contents& all, zxid_t first,
@@ -346,7 +355,7 @@ verdict verify(const store& from, const contents& all, const manifest& m, const 
   {
     auto unmarked = all;
     unmarked.corrupted.clear();  // A test that passes removes the marks, so it has to read those files.
-    const auto restored = restore(from, unmarked, m, {.digest = ensemble_digest}, nullptr, told);
+    const auto restored = restore(from, unmarked, m, {.digest = ensemble_digest}, told);
     const auto& rows = restored->rows();
     if (rows.count != m.rows || rows.hash != m.digest)
       throw storage_error("the backup " + m.name + " does not match the digest in its manifest; take a new backup");
@@ -358,9 +367,9 @@ verdict verify(const store& from, const contents& all, const manifest& m, const 
   }
   const auto* other = base_before(from, all, m);
   if (other == nullptr) return out;
-  std::unique_ptr<replay> restored;
+  std::unique_ptr<restored_tree> restored;
   try {
-    restored = restore(from, all, *other, {m.checkpoint, {}}, nullptr, told);
+    restored = restore(from, all, *other, {m.checkpoint, {}}, told);
   } catch (const damaged_file& e) {
     out.problem = std::string("the previous backup is corrupted: ") + e.what();
     return out;

@@ -1,12 +1,13 @@
 #pragma once
 /// Back from a backup, to any transaction that it and the log behind it hold.
 
+#include <functional>
 #include <memory>
 #include <optional>
 
 #include "cluster/tree/tree_sum.hpp"
 #include "persistence/backup/repository/coverage.hpp"
-#include "persistence/backup/repository/replay.hpp"
+#include "persistence/backup/repository/restored_tree.hpp"
 #include "persistence/backup/repository/store.hpp"
 #include "persistence/store/state_store.hpp"
 
@@ -33,11 +34,15 @@ void read_or_merged(const store&, const log_piece&, const std::function<void(con
 /// The newest base backup from which the moment can be reached; nothing if there is none.
 std::optional<manifest> choose(const contents&, const moment&);
 
-/// The tree as of the moment, from this base backup and the log behind it. With `copy`, an empty store, the tree is also
-/// written there. Throws archive_gap if the log ends
-/// in a gap before the moment, and persistence::storage_error otherwise.
-std::unique_ptr<replay> restore(const store&, const contents&, const manifest&, const moment&,
-                                persistence::state_store* copy = nullptr, const progress& = no_progress);
+/// The tree as of the moment, from this base backup and the log after it. Throws archive_gap if the log ends in a gap before the
+/// moment, and persistence::storage_error otherwise.
+std::unique_ptr<restored_tree> restore(const store&, const contents&, const manifest&, const moment&,
+                                       const progress& = no_progress);
+
+/// The same, and the tree is written to `into`, an empty store. Before that, `extend` may apply further transactions, or throw.
+std::unique_ptr<restored_tree> restore_into(persistence::state_store& into, const store&, const contents&,
+                                            const manifest&, const moment&, const progress& = no_progress,
+                                            const std::function<void(restored_tree&)>& extend = {});
 
 /// Every transaction from `from` on that the backups still have, oldest first, until `f` returns false. Between two of them
 /// some may be missing, if the log was not kept then.

@@ -83,7 +83,7 @@ std::unique_ptr<tree::database> kept_history::tree_at(std::optional<zxid_t> zxid
   const auto all = backups_in(path, from);
   const backup::moment when{zxid, {}};
   progress_bar bar("reading the backup");
-  return backup::restore(from, all, backup::choose_base(all, "", when), when, nullptr, std::ref(bar))->take_tree();
+  return backup::restore(from, all, backup::choose_base(all, "", when), when, std::ref(bar))->take_tree();
 }
 
 void kept_history::for_each_record(zxid_t first, const std::function<bool(const log_record&)>& f) const {

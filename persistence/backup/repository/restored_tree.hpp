@@ -1,12 +1,12 @@
 #pragma once
-/// The tree that a backup's rows and records make.
+/// The result of a restore: the checkpoint of a base backup, and the transactions that have been applied to it.
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "cluster/log_record.hpp"
-#include "cluster/tree/database.hpp"
-#include "persistence/checkpoint/state_sum.hpp"
+#include "persistence/checkpoint/tree_loader.hpp"
 
 namespace troupe::backup {
 
@@ -18,12 +18,12 @@ struct tree_outline {
 };
 tree_outline outline_of(const tree::database&);
 
-class replay {
+class restored_tree {
  public:
-  /// A StateChunk. All of them come before the first record. Throws std::runtime_error with what is wrong.
-  void add_rows(const shared_bytes& chunk);
-  void rows_end(zxid_t checkpoint);
-  /// Records up to the tree's zxid are passed over.
+  /// `rows` has all rows of the checkpoint. Throws std::runtime_error if they do not make a tree.
+  restored_tree(persistence::tree_loader rows, zxid_t checkpoint);
+
+  /// Skips a record that the tree already has. Throws std::runtime_error if the record does not continue the tree.
   void apply(const log_record&);
 
   const tree::database& tree() const { return *tree_; }
@@ -37,8 +37,8 @@ class replay {
   const tree_outline& checkpoint() const { return checkpoint_; }  ///< of the tree before the first record
 
  private:
-  std::unique_ptr<tree::database> tree_ = std::make_unique<tree::database>();
   persistence::state_sum rows_;
+  std::unique_ptr<tree::database> tree_;
   tree_outline checkpoint_;
   log_record last_;
   std::vector<tree::applied_change> changes_;

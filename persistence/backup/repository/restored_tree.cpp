@@ -1,4 +1,4 @@
-#include "persistence/backup/repository/replay.hpp"
+#include "persistence/backup/repository/restored_tree.hpp"
 
 #include <kj/exception.h>
 
@@ -6,25 +6,15 @@
 
 #include "persistence/backup/repository/node_log.hpp"
 #include "persistence/directory/stopped_directory.hpp"
-#include "persistence/store/state_chunk.hpp"
 
 namespace troupe::backup {
 
 tree_outline outline_of(const tree::database& t) { return {t.sum(), t.node_count(), t.session_count()}; }
 
-void replay::add_rows(const shared_bytes& chunk) {
-  persistence::for_each_entry(chunk, [&](const persistence::stored_entry& e) {
-    rows_.add(e.where, e.key, e.stored);
-    tree_->load(e.where, e.key, e.stored.substr(persistence::sealed_header_bytes));
-  });
-}
+restored_tree::restored_tree(persistence::tree_loader rows, zxid_t checkpoint)
+    : rows_(rows.sum()), tree_(rows.finish(checkpoint)), checkpoint_(outline_of(*tree_)) {}
 
-void replay::rows_end(zxid_t checkpoint) {
-  if (checkpoint != 0) tree_->loaded(checkpoint);
-  checkpoint_ = outline_of(*tree_);
-}
-
-void replay::apply(const log_record& r) {
+void restored_tree::apply(const log_record& r) {
   if (r.zxid <= tree_->zxid()) return;
   if (!persistence::follows(tree_->zxid(), r.zxid))
     throw std::runtime_error("the transactions between " + persistence::zxid_text(tree_->zxid()) + " and " +
@@ -41,6 +31,6 @@ void replay::apply(const log_record& r) {
   last_ = r;
 }
 
-std::int64_t replay::time_ms() const { return last_.zxid == 0 ? 0 : time_of(last_); }
+std::int64_t restored_tree::time_ms() const { return last_.zxid == 0 ? 0 : time_of(last_); }
 
 }  // namespace troupe::backup
