@@ -59,11 +59,11 @@ using log_writer_inbox =
     io::inbox<msg::persist, msg::turn, msg::log_read, msg::find_records, msg::read_past_records, msg::read_over,
               msg::ensemble_level, msg::flush_over, msg::log_scrubbed, msg::reached, msg::member_memories,
               msg::listed_fingerprint, msg::checkpoint, msg::commit_point, msg::checkpointed, msg::checkpoint_space,
-              msg::backed_up, msg::tick>;
+              msg::backed_up, msg::give_up_data, msg::tick>;
 using log_reader_inbox = io::inbox<msg::finish_read>;
 using log_flusher_inbox = io::inbox<msg::run_flush>;
-using checkpointer_inbox =
-    io::inbox<msg::checkpoint, msg::ensemble_level, msg::snapshot_read, msg::install, msg::role, msg::turn, msg::tick>;
+using checkpointer_inbox = io::inbox<msg::checkpoint, msg::ensemble_level, msg::snapshot_read, msg::install, msg::role,
+                                     msg::turn, msg::checkpoint_requested, msg::tick>;
 
 using gateway_inbox =
     io::inbox<delivery_batch, msg::dealt_deliveries, msg::role, msg::throttled, msg::free_memory, gateway::reloaded,

@@ -343,6 +343,8 @@ struct checkpoint_wanted {
   bool is_wanted;  ///< false withdraws the last request
   std::uint64_t room_bytes;
 };
+/// I/O thread -> checkpointer: a backup may have created its request for a checkpoint.
+struct checkpoint_requested {};
 /// Log writer -> commit: health::disk_allowance::delete_bytes has changed.
 struct delete_limit {
   std::uint64_t bytes;
@@ -475,6 +477,14 @@ struct fatal {
   std::string corruption{};  ///< with `damage`: `why` without the remedy for a node that cannot repair itself
   bool restarts = false;     ///< although its data is intact
   stop_cause cause = stop_cause::other;
+};
+
+/// Broadcast -> log writer, as its last message: the log writer stores what the next start needs, and then sends `reason` to the
+/// supervisor.
+struct give_up_data {
+  fatal reason;
+  std::optional<zab::membership> members{};  ///< of the ensemble from which the next start copies the data
+  bool resyncs = false;                      ///< as if the operator had created the file `resync`
 };
 
 /// Node actors -> supervisor, after `shut_down`: the sessions of the custom actors are closed.

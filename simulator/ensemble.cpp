@@ -7,6 +7,7 @@
 #include "actors/node/startup.hpp"
 #include "actors/node/status_actor.hpp"
 #include "actors/node/system_environment.hpp"
+#include "actors/node/system_files.hpp"
 #include "base/work.hpp"
 #include "cluster/commit/tenants/heavy_hitters.hpp"
 #include "cluster/health/memory_budget.hpp"
@@ -15,6 +16,7 @@
 #include "persistence/directory/opening_plan.hpp"
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/repair/healing.hpp"
+#include "persistence/store/memory_file.hpp"
 #include "schema/jute.hpp"
 #include "simulator/clients/users.hpp"
 #include "simulator/node_start.hpp"
@@ -213,13 +215,14 @@ watch::subscription_limits subscription_limits_of(const options& o) {
 
 }  // namespace
 
-class ensemble::virtual_environment final : public environment {
+class ensemble::virtual_environment final : public environment, public data_files {
  public:
   virtual_environment(world& w, ensemble& e, node& n, zab::membership listed)
       : world_(w),
         ensemble_(e),
         node_(n),
-        directory_(small_storage(n.id).directory, std::move(listed), n.on_disk.medium()) {}
+        directory_(small_storage(n.id).directory, n.on_disk.medium()),
+        files_(small_storage(n.id).directory, std::move(listed), n.on_disk.medium()) {}
   std::int64_t monotonic_us() const override { return clock_us(world_, node_); }
   std::int64_t wall_ms() const override { return wall_start_ms + node_.wall_offset_ms + world_.now_ms(); }
   health::volumes volumes() const override {
@@ -229,46 +232,45 @@ class ensemble::virtual_environment final : public environment {
       world_.count(world_.set.disk_full ? "disk low on space" : "disk filled by its node");
     return all;
   }
-  std::unique_ptr<persistence::file> scratch_file() const override {
+  std::unique_ptr<persistence::file> open_scratch_file() override {
     world_.count("checkpoint spooled");
-    return environment::scratch_file();
+    return std::make_unique<persistence::memory_file>();
   }
   std::uint64_t random_number() const override {
     return static_cast<std::uint64_t>(world_.now_us()) << 8 | node_.id;  // unique within a seed
   }
-  void mark_level(level_t level) const override {
-    watch().watching(node_, [&] { directory_.mark_level(level); });
+  void store_level(level_t level) override {
+    watch().watching(node_, [&] { files_.store_level(level); });
   }
-  void request_resync() const override {
-    watch().watching(node_, [&] { directory_.request_resync(); });
+  void request_resync() override {
+    watch().watching(node_, [&] { files_.request_resync(); });
   }
-  void note_members(const zab::membership& now) const override {
-    watch().watching(node_, [&] { directory_.note_members(now); });
-  }
-  void note_final_members(const zab::membership& now) const override {
-    watch().watching(node_, [&] { directory_.note_final_members(now); });
+  void store_members(const zab::membership& now) override {
+    watch().watching(node_, [&] { files_.store_members(now); });
   }
   zab::history_identity inherited_history() const override { return directory_.inherited_history(); }
   std::uint8_t wanted_voters() const override { return directory_.wanted_voters(); }
-  void note_epoch(zab::instance_id instance) const override {
+  void store_first_epoch(zab::instance_id instance) override {
     const bool copied = *persistence::read_directory(small_storage(node_.id).directory, node_.on_disk.medium()).is_copy;
-    watch().watching(node_, [&] { directory_.note_epoch(instance); });
+    watch().watching(node_, [&] { files_.store_first_epoch(instance); });
     if (copied) world_.count("older copy up to date");
   }
-  void note_reached(const std::vector<zab::reach>& all) const override {
-    watch().watching(node_, [&] { directory_.note_reached(all); });
+  void store_reached(const std::vector<zab::reach>& all) override {
+    watch().watching(node_, [&] { files_.store_reached(all); });
   }
-  void note_memories(const std::vector<health::member_memory>& all) const override {
-    watch().watching(node_, [&] { directory_.note_memories(all); });
+  void store_memories(const std::vector<health::member_memory>& all) override {
+    watch().watching(node_, [&] { files_.store_memories(all); });
   }
-  void note_listed_fingerprint(const std::string& text) const override {
-    watch().watching(node_, [&] { directory_.note_listed_fingerprint(text); });
+  void store_listed_fingerprint(const std::string& text) override {
+    watch().watching(node_, [&] { files_.store_listed_fingerprint(text); });
   }
   std::optional<std::string> listed_fingerprint() const override { return directory_.listed_fingerprint(); }
-  void note_commit_point(zxid_t zxid) const override {
+  void store_commit_point(zxid_t zxid) override {
     persistence::commit_point_writer writer(small_storage(node_.id).directory, node_.on_disk.medium());
     watch().watching(node_, [&] { writer.write(zxid); });
   }
+  bool take_checkpoint_request() override { return false; }
+  void store_damage(persistence::damage what) override { files_.store_damage(what); }
 
  private:
   observer& watch() const { return ensemble_.observer_of(node_); }
@@ -276,7 +278,8 @@ class ensemble::virtual_environment final : public environment {
   world& world_;
   ensemble& ensemble_;
   node& node_;
-  system_environment directory_;  ///< for what a node writes into its data directory
+  system_environment directory_;  ///< for what a node reads from its data directory
+  system_files files_;
 };
 
 ensemble::ensemble(stage& s, world& w)
@@ -521,7 +524,9 @@ bool ensemble::fails_to_start(node& n, std::uint64_t errors_before, const std::s
 
 void ensemble::make_actors(node& n, const node_config& config, persistence::storage storage) {
   auto& system = stage_.actors();
-  n.env = std::make_unique<virtual_environment>(world_, *this, n, addresses_in_file(config_of(n.id), config));
+  auto env = std::make_unique<virtual_environment>(world_, *this, n, addresses_in_file(config_of(n.id), config));
+  data_files& files = *env;
+  n.env = std::move(env);
   n.stats = std::make_unique<node_stats>();
   n.stats->certificate_ends_s = n.certificate_expires_s;
   n.instance = storage.instance;
@@ -532,7 +537,7 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   auto& all = n.inboxes;
   all = spawn_core(system, config, storage,
                    {.subscriptions = subscription_limits_of(world_.set), .pool = pool_sizes_of(world_.set)}, *n.env,
-                   *n.stats);
+                   files, *n.stats);
   const auto port = [&](void (ensemble::*handle)(node&, const envelope&)) {
     return system.spawn<port_actor>([this, &n, handle](const envelope& m) { (this->*handle)(n, m); });
   };

@@ -13,11 +13,12 @@ namespace troupe::actors {
 using occasion = zab::commit_point_schedule::occasion;
 
 broadcast_actor::broadcast_actor(caf::actor_config& cfg, caf::execution_unit* host, broadcast_settings settings,
-                                 const environment& env, broadcast_stats& stats, event_log events,
-                                 const zab::log_state& log, zxid_t applied)
+                                 const environment& env, commit_point_file* commit_point, broadcast_stats& stats,
+                                 event_log events, const zab::log_state& log, zxid_t applied)
     : isolated_actor(cfg, host, "broadcast"),
       settings_(std::move(settings)),
       env_(env),
+      commit_point_(commit_point),
       stats_(stats),
       events_(events),
       peer_(zab_settings_now(), log, applied),
@@ -221,23 +222,14 @@ void broadcast_actor::submit_proposals() {
 
 void broadcast_actor::dispatch() {
   auto& e = effects_;
+  if (has_given_up_data_) return e.clear();
   for (auto& line : e.log) spdlog::info(line);
   for (const auto& why : e.role_ends) events_.add("restarts the leader election: " + why);
   for (auto& line : e.warnings) spdlog::warn(line);
   for (auto& line : e.alarms) spdlog::error(line);
   stats_.tree_differences += e.alarms.size();
   stats_.accusations += e.accused.size();
-  if (e.fatal) {
-    if (e.set_aside && e.members) {  // The next start must know that there are others to fetch the data from.
-      env_.note_final_members(*e.members);
-      to_.supervisor.send(msg::members{*e.members});
-    }
-    if (e.resyncs) env_.request_resync();
-    const auto damage = e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none;
-    to_.supervisor.send(msg::fatal{.why = *e.fatal, .damage = damage, .restarts = e.resyncs, .cause = e.fatal_cause});
-    e.clear();
-    return;
-  }
+  if (e.fatal) return stop_node();
   meter_.on_effects(e);
   if (e.positions) set_positions(std::move(*e.positions), peer_.last_logged());
   if (e.members) announce_members(*e.members);
@@ -284,14 +276,28 @@ void broadcast_actor::dispatch() {
   if (report_due_ms_ == 0) report_status();
 }
 
+void broadcast_actor::stop_node() {
+  auto& e = effects_;
+  const auto damage = e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none;
+  msg::give_up_data last{.reason = {.why = *e.fatal, .damage = damage, .restarts = e.resyncs, .cause = e.fatal_cause},
+                         .resyncs = e.resyncs};
+  // The next start must know that there are others to fetch the data from.
+  if (e.set_aside) last.members = std::move(e.members);
+  e.clear();
+  if (!last.members && !last.resyncs) return to_.supervisor.send(std::move(last.reason));
+  has_given_up_data_ = true;
+  if (last.members) to_.supervisor.send(msg::members{*last.members});
+  to_.log_writer.send(std::move(last));
+}
+
 /// With read-only-mode, the commit point must be in the page cache before any client sees the transaction, so this actor
 /// writes it itself: the log writer may be in the middle of a sync. Without that mode, it may lag, so the log
 /// writer gets it once per tick and per epoch, and this thread stays away from the file system.
 void broadcast_actor::store_commit_point(occasion now) {
   const auto point = peer_.commit_point();
-  if (!commit_points_.is_due(now, point)) return;
-  if (settings_.read_only_mode)
-    env_.note_commit_point(point);
+  if (has_given_up_data_ || !commit_points_.is_due(now, point)) return;
+  if (commit_point_ != nullptr)
+    commit_point_->store_commit_point(point);
   else
     to_.log_writer.send(msg::commit_point{point});
 }

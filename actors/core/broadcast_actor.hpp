@@ -12,6 +12,7 @@
 #include "actors/admin/core_stats.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/core/broadcast_meter.hpp"
+#include "actors/data_files.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
 #include "actors/memory_reporter.hpp"
@@ -51,7 +52,7 @@ struct broadcast_recipients {
 class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipients> {
  public:
   broadcast_actor(caf::actor_config&, caf::execution_unit* host, broadcast_settings, const environment&,
-                  broadcast_stats&, event_log, const zab::log_state&, zxid_t applied);
+                  commit_point_file*, broadcast_stats&, event_log, const zab::log_state&, zxid_t applied);
   caf::behavior make_behavior() override;
 
   /// For the simulator's invariants, which ask between two messages.
@@ -73,6 +74,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   void log_disk_speed(bool is_slow) const;
   void submit_proposals();
   void dispatch();
+  void stop_node();
   void store_commit_point(zab::commit_point_schedule::occasion);
   void announce(const zab::role_change&);
   void announce_members(const zab::membership&);
@@ -82,6 +84,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
 
   const broadcast_settings settings_;
   const environment& env_;
+  commit_point_file* commit_point_;  ///< null: the log writer writes that file
   broadcast_stats& stats_;
   event_log events_;
   zab::zab_peer peer_;
@@ -93,6 +96,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   other_nodes::view others_;
   zxid_t durable_commit_;           ///< the highest commit point so far; backups may read the log up to it
   std::int64_t report_due_ms_ = 0;  ///< to the status actor; 0: with the next effects
+  bool has_given_up_data_ = false;  ///< the node is about to stop, and ZAB has no effects any more
   zab::proposal_queue proposals_;
   zab::commit_point_schedule commit_points_;
   zab::send_queue_limit send_queues_;

@@ -31,10 +31,12 @@ void take_in(tree::state_delta& earlier, tree::state_delta later) {
 }  // namespace
 
 checkpointer::checkpointer(caf::actor_config& cfg, checkpointer_settings settings, const environment& env,
-                           checkpointer_stats& stats, std::unique_ptr<persistence::state_store> state)
+                           checkpointer_files& files, checkpointer_stats& stats,
+                           std::unique_ptr<persistence::state_store> state)
     : isolated_actor(cfg, nullptr, "checkpoint"),
       settings_(settings),
       env_(env),
+      files_(files),
       stats_(stats),
       state_(std::move(state)) {
   state_->report_progress_to([this](std::uint64_t done, std::uint64_t of) { on_progress(done, of); });
@@ -49,7 +51,7 @@ caf::behavior checkpointer::make_behavior() {
       },
       [this](boxed<msg::turn>&) { write_waiting(); },
       [this](boxed<msg::ensemble_level>& m) {
-        env_.mark_level(m->level);
+        files_.store_level(m->level);
         to_.log_writer.send(msg::ensemble_level{m->level});  // only now may the log use its format
       },
       [this](boxed<msg::snapshot_read>& m) {
@@ -68,11 +70,12 @@ caf::behavior checkpointer::make_behavior() {
         installing_ = !m->what.chunk.last;
         if (!gives_way_to(m->what)) install(m->what.chunk);
       },
+      [this](boxed<msg::checkpoint_requested>&) { accept_checkpoint_request(); },
       [this](boxed<msg::tick>&) {
         to_.broadcast.send(msg::checkpointer_alive{});
         compact_if_due();
         if (lacks_space_ && env_.monotonic_us() >= next_attempt_us_) write_waiting();
-        if (readers_.empty() && !lacks_space_ && env_.take_checkpoint_request()) want_checkpoint();
+        accept_checkpoint_request();
         const auto now = env_.monotonic_us();
         if (installing_ || settings_.scrub_bytes == 0 || now - scrubbed_us_ < 1'000'000) return;
         scrubbed_us_ = now;
@@ -84,6 +87,11 @@ caf::behavior checkpointer::make_behavior() {
         state_->abandon_install();
         write_waiting();
       });
+}
+
+/// A request that cannot be served now stays, so that a later tick finds it or the backup goes on without a checkpoint.
+void checkpointer::accept_checkpoint_request() {
+  if (readers_.empty() && !lacks_space_ && files_.take_checkpoint_request()) want_checkpoint();
 }
 
 void checkpointer::want_checkpoint() {

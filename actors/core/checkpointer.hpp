@@ -12,6 +12,7 @@
 
 #include "actors/admin/core_stats.hpp"
 #include "actors/core/compactor.hpp"
+#include "actors/data_files.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
 #include "persistence/store/compaction_schedule.hpp"
@@ -35,7 +36,7 @@ struct checkpointer_recipients {
 
 class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_recipients> {
  public:
-  checkpointer(caf::actor_config&, checkpointer_settings, const environment&, checkpointer_stats&,
+  checkpointer(caf::actor_config&, checkpointer_settings, const environment&, checkpointer_files&, checkpointer_stats&,
                std::unique_ptr<persistence::state_store>);
   caf::behavior make_behavior() override;
 
@@ -43,6 +44,7 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
   void install(const zab::snap_chunk&);
   /// True: the node is about to restart without its data, so that the snapshot fits.
   bool gives_way_to(const zab::install_chunk&);
+  void accept_checkpoint_request();
   void want_checkpoint();
   void write_waiting();
   tree::state_delta take_part();
@@ -56,6 +58,7 @@ class checkpointer : public isolated_actor<checkpointer_inbox, checkpointer_reci
 
   const checkpointer_settings settings_;
   const environment& env_;
+  checkpointer_files& files_;
   checkpointer_stats& stats_;
   std::unique_ptr<persistence::state_store> state_;
   std::set<node_id> readers_;          ///< learners in the middle of a SNAP, each at its own piece

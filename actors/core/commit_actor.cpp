@@ -33,14 +33,16 @@ std::uint64_t estimated_tree_bytes(const tree::database& db) {
 }  // namespace
 
 commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, commit_settings settings,
-                           const environment& env, commit_stats& stats, std::unique_ptr<tree::database> db)
+                           const environment& env, commit_files& files, commit_stats& stats,
+                           std::unique_ptr<tree::database> db)
     : isolated_actor(cfg, host, "commit"),
       settings_(std::move(settings)),
       env_(env),
       stats_(stats),
       processor_(settings_.processor, std::move(db), env.wall_ms(), settings_.types),
       setup_(settings_.setup),
-      checkpoints_(settings_.checkpoints, {[&env] { return env.volumes(); }, [&env] { return env.scratch_file(); }},
+      checkpoints_(settings_.checkpoints,
+                   {[&env] { return env.volumes(); }, [&files] { return files.open_scratch_file(); }},
                    processor_.database(), env.monotonic_us()) {}
 
 caf::behavior commit_actor::make_behavior() {

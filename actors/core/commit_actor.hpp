@@ -13,6 +13,7 @@
 #include "actors/admin/report_sources.hpp"
 #include "actors/core/next_turn.hpp"
 #include "actors/core/ordered_inputs.hpp"
+#include "actors/data_files.hpp"
 #include "actors/environment.hpp"
 #include "actors/io/rate_limit.hpp"
 #include "actors/isolated_actor.hpp"
@@ -57,8 +58,8 @@ struct commit_recipients {
 
 class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
  public:
-  commit_actor(caf::actor_config&, caf::execution_unit* host, commit_settings, const environment&, commit_stats&,
-               std::unique_ptr<tree::database>);
+  commit_actor(caf::actor_config&, caf::execution_unit* host, commit_settings, const environment&, commit_files&,
+               commit_stats&, std::unique_ptr<tree::database>);
   caf::behavior make_behavior() override;
 
   /// For the simulator's invariants, which ask between two messages.

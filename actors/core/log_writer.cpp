@@ -36,11 +36,13 @@ struct log_without_journal {
 }  // namespace
 
 log_writer::log_writer(caf::actor_config& cfg, log_writer_settings settings, const environment& env,
-                       log_writer_stats& stats, event_log events, std::unique_ptr<persistence::log_store> log,
-                       zxid_t checkpoint)
+                       log_writer_files& files, commit_point_file* commit_point, log_writer_stats& stats,
+                       event_log events, std::unique_ptr<persistence::log_store> log, zxid_t checkpoint)
     : isolated_actor(cfg, nullptr, "log"),
       settings_(std::move(settings)),
       env_(env),
+      files_(files),
+      commit_point_(commit_point),
       stats_(stats),
       events_(events),
       log_(std::move(log)),
@@ -103,13 +105,14 @@ caf::behavior log_writer::make_behavior() {
         held_reached_ = std::move(*m);  // our own log reaches as far as what we say of others
         release_held();
       },
-      [this](boxed<msg::member_memories>& m) { env_.note_memories(m->list); },
-      [this](boxed<msg::listed_fingerprint>& m) { env_.note_listed_fingerprint(m->text); },
+      [this](boxed<msg::member_memories>& m) { files_.store_memories(m->list); },
+      [this](boxed<msg::listed_fingerprint>& m) { files_.store_listed_fingerprint(m->text); },
       [this](boxed<msg::checkpoint>& m) {
         held_checkpoint_ = std::move(*m);  // one that is still held is of a tree that was replaced
         release_held();
       },
-      [this](boxed<msg::commit_point>& m) { env_.note_commit_point(m->zxid); },
+      [this](boxed<msg::commit_point>& m) { commit_point_->store_commit_point(m->zxid); },
+      [this](boxed<msg::give_up_data>& m) { give_up_data(*m); },
       [this](boxed<msg::checkpointed>& m) {
         checkpoint_ = m->zxid, keep_after_ = m->keep_after;
         trim();
@@ -157,10 +160,10 @@ void log_writer::flush() {
     } else if (std::holds_alternative<zab::reset_log>(op)) {
       marks_.cleared();
     } else if (std::holds_alternative<zab::set_current_epoch>(op)) {
-      if (!std::exchange(takes_part_, true)) env_.note_epoch(settings_.instance);
+      if (!std::exchange(takes_part_, true)) files_.store_first_epoch(settings_.instance);
     } else if (auto* k = std::get_if<zab::keep_members>(&op)) {
       const auto said = k->list.empty() ? std::nullopt : members::read_members(k->list.back().record);
-      if (said) env_.note_members(said->members);
+      if (said) files_.store_members(said->members);
     }
   }
   if (appended != 0) stats_.log_batches.add(appended);
@@ -170,6 +173,13 @@ void log_writer::flush() {
   release_held();
   keep_flusher_busy(flush_when::due);
   if (static_cast<std::uint64_t>(marks_.bytes() - checked_at_) >= measure_every_bytes_) check_space();
+}
+
+void log_writer::give_up_data(msg::give_up_data& last) {
+  flush();  // A write that still waits may have older members, which must not replace these.
+  if (last.members) files_.store_members(*last.members);
+  if (last.resyncs) files_.request_resync();
+  to_.supervisor.send(std::move(last.reason));
 }
 
 bool log_writer::keep_flusher_busy(flush_when wanted) {
@@ -186,7 +196,7 @@ void log_writer::release_held() {
   if (!waiting_.empty()) return;
   if (held_checkpoint_) to_.checkpointer.send(std::move(*held_checkpoint_));
   held_checkpoint_.reset();
-  if (held_reached_) env_.note_reached(held_reached_->list);
+  if (held_reached_) files_.store_reached(held_reached_->list);
   held_reached_.reset();
 }
 

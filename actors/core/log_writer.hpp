@@ -1,5 +1,5 @@
 #pragma once
-/// The log writer: owns the transaction log, on a thread of its own.
+/// The log writer: owns the transaction log and the small files that belong to it, on a thread of its own.
 ///
 /// It exits at the first failed write or sync, and the node with it: after a failed sync neither LMDB nor the kernel can
 ///         be trusted.
@@ -15,6 +15,7 @@
 #include "actors/admin/core_stats.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/core/compactor.hpp"
+#include "actors/data_files.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
 #include "persistence/log/log_marks.hpp"
@@ -44,8 +45,8 @@ struct log_writer_recipients {
 class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients> {
  public:
   /// `checkpoint`: what there is one of already.
-  log_writer(caf::actor_config&, log_writer_settings, const environment&, log_writer_stats&, event_log,
-             std::unique_ptr<persistence::log_store>, zxid_t checkpoint = 0);
+  log_writer(caf::actor_config&, log_writer_settings, const environment&, log_writer_files&, commit_point_file*,
+             log_writer_stats&, event_log, std::unique_ptr<persistence::log_store>, zxid_t checkpoint = 0);
   caf::behavior make_behavior() override;
   bool cleanup(caf::error&&, caf::execution_unit*) override;
 
@@ -59,6 +60,7 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   void flush();
   /// Hands work to the flusher if it is free. False: it has none.
   bool keep_flusher_busy(persistence::flushes_in_background::when);
+  void give_up_data(msg::give_up_data&);
   void release_held();
   void read(wanted_read);
   void begin_reads();
@@ -71,6 +73,8 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
 
   const log_writer_settings settings_;
   const environment& env_;
+  log_writer_files& files_;
+  commit_point_file* commit_point_;  ///< null: the broadcast actor writes that file
   log_writer_stats& stats_;
   event_log events_;
   std::unique_ptr<persistence::log_store> log_;

@@ -28,38 +28,45 @@ std::vector<gateway_inbox> node_inboxes::gateways_of_both_ports() const {
 }
 
 node_inboxes spawn_core(caf::actor_system& system, const node_config& config, persistence::storage& storage,
-                        const core_options& how, const environment& env, node_stats& stats) {
+                        const core_options& how, const environment& env, data_files& files, node_stats& stats) {
   const auto log = persistence::state_of(storage);
   const auto applied = storage.database->zxid();
   const auto checkpoint = storage.state->zxid();
   const auto page_bytes = storage.state->page_bytes();
   const event_log events(stats.events);
   node_inboxes all;
+  commit_point_file* commit_point_of_writer = &files;
+  commit_point_file* commit_point_of_broadcast = nullptr;
+  if (config.read_only_mode) std::swap(commit_point_of_writer, commit_point_of_broadcast);
   auto of_writer = log_writer_settings_of(config, storage.instance);
   if (!config.sets_log_retain_bytes)
     of_writer.retention.share_bytes = health::disk_budget::log_share_bytes(env.volumes());
   if (how.log_thread != nullptr)
-    all.log_writer = log_writer_inbox(
-        how.log_thread->spawn<log_writer>(of_writer, env, stats, events, std::move(storage.log), checkpoint));
+    all.log_writer = log_writer_inbox(how.log_thread->spawn<log_writer>(
+        of_writer, env, files, commit_point_of_writer, stats, events, std::move(storage.log), checkpoint));
   else
-    all.log_writer = spawn<log_writer>(system, of_writer, env, stats, events, std::move(storage.log), checkpoint);
+    all.log_writer = spawn<log_writer>(system, of_writer, env, files, commit_point_of_writer, stats, events,
+                                       std::move(storage.log), checkpoint);
   all.log_reader = spawn_blocking<log_reader>(system, how);
   all.log_flusher = spawn_blocking<log_flusher>(system, how, env, stats);
   const checkpointer_settings of_checkpointer{.chunk_bytes = config.chunk_bytes,
                                               .scrub_bytes = config.scrub_bytes,
                                               .memory_bytes = config.memory_bytes,
                                               .disk = disk_budget_of(config)};
-  all.checkpointer = spawn_blocking<checkpointer>(system, how, of_checkpointer, env, stats, std::move(storage.state));
+  all.checkpointer =
+      spawn_blocking<checkpointer>(system, how, of_checkpointer, env, files, stats, std::move(storage.state));
   const notifier_settings of_notifier{
       .step_work = config.step_work, .chunk_bytes = config.chunk_bytes, .subscriptions = how.subscriptions};
   all.notifier = spawn<watch_notifier_actor>(system, how.host, of_notifier, env, stats, events);
   auto of_commit = commit_settings_of(config, log, how.types, page_bytes);
   of_commit.checkpoints.replayed = storage.replayed;
-  all.commit = spawn<commit_actor>(system, how.host, std::move(of_commit), env, stats, std::move(storage.database));
+  all.commit =
+      spawn<commit_actor>(system, how.host, std::move(of_commit), env, files, stats, std::move(storage.database));
   all.tracker = spawn<session_tracker_actor>(system, how.host, config.tick_ms, env, stats, events);
   auto of_broadcast = broadcast_settings_of(config, storage.instance, how.starts_as_mirror);
   of_broadcast.replayed_transactions = storage.replayed.transactions;
-  all.broadcast = spawn<broadcast_actor>(system, how.host, std::move(of_broadcast), env, stats, events, log, applied);
+  all.broadcast = spawn<broadcast_actor>(system, how.host, std::move(of_broadcast), env, commit_point_of_broadcast,
+                                         stats, events, log, applied);
   auto of_election = election_settings_of(config);
   of_election.copied = log.copied;
   all.election = spawn<election_actor>(system, how.host, of_election, env);

@@ -6,6 +6,7 @@
 
 #include "actors/admin/node_stats.hpp"
 #include "actors/config/configuration.hpp"
+#include "actors/data_files.hpp"
 #include "actors/environment.hpp"
 #include "actors/inboxes.hpp"
 #include "actors/io/actor_thread.hpp"
@@ -54,9 +55,10 @@ struct core_options {
   flow::pool_sizes pool{};
 };
 
-/// The actors take the stores and the tree out of the storage; its lock stays there. The environment and the statistics outlive the actors.
+/// The actors take the stores and the tree out of the storage; its lock stays there. The environment, the files and the statistics
+/// outlive the actors.
 node_inboxes spawn_core(caf::actor_system&, const node_config&, persistence::storage&, const core_options&,
-                        const environment&, node_stats&);
+                        const environment&, data_files&, node_stats&);
 
 /// Call it when the other actors have been added, and before any actor has a message.
 void connect_core(const node_inboxes&, std::function<void(std::vector<audited>)> audit = {});

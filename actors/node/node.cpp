@@ -27,6 +27,7 @@
 #include "actors/mirror/mirror_actor.hpp"
 #include "actors/mirror/stale_import.hpp"
 #include "actors/mirror/zookeeper_probe.hpp"
+#include "actors/node/checkpoint_request_watch.hpp"
 #include "actors/node/core_settings.hpp"
 #include "actors/node/core_wiring.hpp"
 #include "actors/node/idle_ticks.hpp"
@@ -44,6 +45,7 @@
 #include "actors/node/status_actor.hpp"
 #include "actors/node/supervisor.hpp"
 #include "actors/node/system_environment.hpp"
+#include "actors/node/system_files.hpp"
 #include "actors/peer/peer_links.hpp"
 #include "base/thread_limit.hpp"
 #include "cluster/members/addresses.hpp"
@@ -145,7 +147,8 @@ class node_process {
         config_(config),
         types_(types),
         source_(source),
-        env_(config.data_dir, addresses_in_file(file, config)),
+        env_(config.data_dir),
+        files_(config.data_dir, addresses_in_file(file, config)),
         gate_(std::move(past), env_.monotonic_ms()),
         system_(caf_config),
         more_threads_(system_, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once),
@@ -162,7 +165,7 @@ class node_process {
     if (!config_.audit_file.empty()) audit_ = std::make_unique<audit::trail>(config_.audit_file, config_.audit_form);
     node_tls tls(config_, stats_, audit_.get());
     const core_options how{host_, &log_thread_, types_.requests, data.mirror && !data.mirror->note.taken_over};
-    all_ = spawn_core(system_, config_, data.storage, how, env_, stats_);
+    all_ = spawn_core(system_, config_, data.storage, how, env_, files_, stats_);
     reloader reload(source_);
     spawn_ports(ports, data.links, tls, reload);
     spawn_services(data);
@@ -185,6 +188,7 @@ class node_process {
       web->start({all_.gateways.front(), gateway_of(config_).admin, &stats_, loops_, all_.log_writer, all_.commit,
                   actor_gateway, tls.of_http(), tls.of_metrics()});
     const auto pause_watch = watch_for_pause(config_.data_dir, [this] { restart_for_command(); });
+    checkpoint_request_watch checkpoint_requests(loop_, config_.data_dir, all_.checkpointer);
     loop_.run();
     web = nullptr;
     if (all_.port_mover) caf::anon_send_exit(all_.port_mover.actor(), caf::exit_reason::user_shutdown);
@@ -289,8 +293,8 @@ class node_process {
       code_ = code;
       loop_.stop();
     };
-    all_.supervisor =
-        spawn<supervisor>(system_, host_, config_.id, storage_of(config_).decides_alone, env_, stats_.events, ended);
+    all_.supervisor = spawn<supervisor>(system_, host_, config_.id, storage_of(config_).decides_alone, env_, files_,
+                                        stats_.events, ended);
     for (const auto& actor : {resolver_.actor(), all_.node_actors.actor(), all_.port_mover.actor()}) {
       if (!actor) continue;
       ++*stragglers_;
@@ -384,6 +388,7 @@ class node_process {
   const reload_source& source_;
   // The destructor of the actor system waits for all actors, so what they refer to comes before it.
   system_environment env_;
+  system_files files_;
   orders::gate gate_;
   std::atomic<bool> restarts_for_command_ = false;
   bool was_signalled_ = false;

@@ -39,10 +39,12 @@ void log_reason_for_stop(const msg::fatal& reason, bool repairs) {
 }  // namespace
 
 supervisor::supervisor(caf::actor_config& cfg, caf::execution_unit* host, node_id self, bool decides_alone,
-                       const environment& env, event_log events, std::function<void(int)> ended)
+                       const environment& env, supervisor_files& files, event_log events,
+                       std::function<void(int)> ended)
     : isolated_actor(cfg, host, "supervisor"),
       self_(self),
       env_(env),
+      files_(files),
       events_(events),
       decides_alone_(decides_alone),
       ended_(std::move(ended)) {}
@@ -75,7 +77,7 @@ caf::behavior supervisor::make_behavior() {
         stop(1);
         // The end of the actor that threw may have been heard of before.
         if (!repairs) return;
-        env_.note_damage(m->damage);
+        files_.store_damage(m->damage);
         if (code_ == 1) code_ = starts_again;
       },
       [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({self_}); },

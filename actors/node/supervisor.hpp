@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "actors/admin/recent_events.hpp"
+#include "actors/data_files.hpp"
 #include "actors/environment.hpp"
 #include "actors/isolated_actor.hpp"
 #include "cluster/members/unfinished_change.hpp"
@@ -25,7 +26,7 @@ class supervisor : public isolated_actor<supervisor_inbox, supervisor_recipients
  public:
   /// `ended(exit code)` is called once, when all others have ended; the keeper of in-node actors may still be there.
   supervisor(caf::actor_config&, caf::execution_unit* host, node_id self, bool decides_alone, const environment&,
-             event_log, std::function<void(int)> ended);
+             supervisor_files&, event_log, std::function<void(int)> ended);
   caf::behavior make_behavior() override;
 
  private:
@@ -36,6 +37,7 @@ class supervisor : public isolated_actor<supervisor_inbox, supervisor_recipients
 
   const node_id self_;
   const environment& env_;
+  supervisor_files& files_;
   event_log events_;
   bool decides_alone_;  ///< by the present membership: then no other node can repair our data
   std::function<void(int)> ended_;

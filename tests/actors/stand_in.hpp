@@ -4,9 +4,11 @@
 #include <caf/actor_cast.hpp>
 
 #include "actors/admin/node_stats.hpp"
+#include "actors/data_files.hpp"
 #include "actors/environment.hpp"
 #include "actors/io/scoped_actor.hpp"
 #include "actors/isolated_actor.hpp"
+#include "persistence/store/memory_file.hpp"
 
 namespace troupe {
 
@@ -27,6 +29,23 @@ struct stopped_clocks : actors::environment {
   std::int64_t monotonic_us() const override { return 0; }
   std::int64_t wall_ms() const override { return 0; }
   health::volumes volumes() const override { return health::volumes::single(1 << 30); }
+};
+
+/// Stores nothing.
+struct no_files : actors::data_files {
+  void store_members(const zab::membership&) override {}
+  void store_first_epoch(zab::instance_id) override {}
+  void store_reached(const std::vector<zab::reach>&) override {}
+  void store_memories(const std::vector<health::member_memory>&) override {}
+  void store_listed_fingerprint(const std::string&) override {}
+  void request_resync() override {}
+  void store_commit_point(zxid_t) override {}
+  void store_level(level_t) override {}
+  bool take_checkpoint_request() override { return false; }
+  std::unique_ptr<persistence::file> open_scratch_file() override {
+    return std::make_unique<persistence::memory_file>();
+  }
+  void store_damage(persistence::damage) override {}
 };
 
 /// Spawns and connects an actor.

@@ -1,7 +1,8 @@
 """No core actor can read another actor's state. Run as: isolation.py ROOT
 
 An actor can reach only what its constructor is given, what its inbox receives, and global variables. The rules cover the ways in which
-those could lead to another actor. The last step plants a breach of each rule in memory, and expects it to be found."""
+those could lead to another actor. Each file of the data directory has one writing actor. The last step plants a breach of each rule in
+memory, and expects it to be found."""
 import pathlib
 import re
 import sys
@@ -27,7 +28,7 @@ SHOWS_STATUS = ("actors/admin/", "actors/http/", "actors/node/status_actor")
 SHARED = ("actors/admin/node_stats.hpp", "actors/config/", "actors/node/")
 # What a constructor may take by reference or pointer, beside its statistics. The constant ones are copied, or have no actor's state.
 REFERENCES = {"caf::actor_config&", "caf::execution_unit*", "io::io_thread*", "const environment&", "const zab::election_settings&",
-              "const zab::log_state&"}
+              "const zab::log_state&", "log_writer_files&", "commit_point_file*", "checkpointer_files&", "commit_files&"}
 # The only uses of statistics: a statement that writes one, storing the reference, and passing it to code that only writes.
 WRITE = re.compile(r"^\s*(?:(?:if|for) \(.*?\) |else )?(?:(?:\+\+|--)stats_\.\w+;|stats_(?:\.\w+)+(?: [+-]?=\s|\.(?:add|set)\w*\())|"
                    r"_stats& stats_?(?=[,;)])|\bstats_\((?=stats\))|(?<=stats_\()stats|\bmeter_\(stats|admin::publish_\w+\(stats_|"
@@ -37,7 +38,7 @@ SHARING = r"reference_wrapper|shared_ptr<(?!const extension::request_types)|weak
 METER = "actors/core/broadcast_meter.cpp"
 GLOBAL = r"^(?:\s*(?:inline|static) )?(?!concept|const|inline|static|using|namespace|class|struct|enum|template)\w[^(\n]*[=;{]"
 # Headers that every actor includes, and the fields in them that may lead to something which the receiver does not own.
-COMMON = ("actors/messages.hpp", "actors/inboxes.hpp", "actors/environment.hpp")
+COMMON = ("actors/messages.hpp", "actors/inboxes.hpp", "actors/environment.hpp", "actors/data_files.hpp")
 SHARED_FIELDS = {"std::shared_ptr<const std::string> bytes", "const admin::four_letter_word* word", "std::shared_ptr<persistence::log_flush> flush"}
 FORBIDDEN = {
     r"\brecent_events\b": "reads the events of other actors; use event_log",
@@ -46,6 +47,50 @@ FORBIDDEN = {
     r"\b(std::atomic|std::mutex|relaxed|extern|thread_local)\b": "has a variable for sharing; send a message",
     GLOBAL: "has a global variable",
 }
+
+# Each interface of actors/data_files.hpp, and the actor that may have it. The wiring gives the commit point to only one of its two.
+FILE_INTERFACES = {
+    "log_writer_files": ("actors/core/log_writer",),
+    "commit_point_file": ("actors/core/log_writer", "actors/core/broadcast_actor"),
+    "checkpointer_files": ("actors/core/checkpointer",),
+    "commit_files": ("actors/core/commit_actor",),
+    "supervisor_files": ("actors/node/supervisor",),
+    "data_files": (),
+    "system_files": (),
+}
+SYSTEM_FILES = "actors/node/system_files.hpp"
+WIRING = ("actors/data_files.hpp", SYSTEM_FILES, "actors/node/core_wiring.", "actors/node/node.cpp")
+# The files that a running node writes beside its two stores: the code that writes each, and the only place that may have this code.
+# A place is a method of an interface above, the source of an actor, or startup.cpp, which makes the callbacks of the peer connections.
+FILE_WRITERS = {
+    "members": ("write_known_members", "store_members"),
+    "new": ("new_node_file", "store_first_epoch"),
+    "log/instance": ("write_instance", "store_first_epoch"),
+    "log/original": ("mark_original", "store_first_epoch"),
+    "log/reached": ("write_reached", "store_reached"),
+    "log/memory": ("write_member_memories", "store_memories"),
+    "log/listed": ("listed_file", "store_listed_fingerprint"),
+    "resync": ("resync_file", "request_resync"),
+    "log/committed": (r"commit_point_\.write", "store_commit_point"),
+    "identity": ("mark_level", "store_level"),
+    "state/checkpoint-wanted": ("remove_checkpoint_request", "take_checkpoint_request"),
+    "scratch": (r"mode::truncate|remove\(name\)", "open_scratch_file"),
+    "suspect": ("note_damage", "store_damage"),
+    "restored": ("write_mark", "actors/node/startup.cpp"),
+    "history": ("history_file", "actors/node/startup.cpp"),
+    "fenced": ("write_fence", "actors/node/startup.cpp"),
+    "client-address": ("write_client_address", "actors/node/port_mover.cpp"),
+    "last-start": ("start_record", "actors/node/status_actor.cpp"),
+    "archive": ("write_archive_file", "actors/backup/backup_actor.cpp"),
+    "mirror": ("write_note", "actors/mirror/mirror_actor.cpp"),
+}
+FILE_WRITE = re.compile(r"\b(persistence|backup|mirror)::((write|mark|remove)_\w+|note_damage)\(|\b(medium_?|on|disk|system_medium\(\))\.(replace|move)\(|"
+                        r"filesystem::(remove|rename|create_|copy|resize)|\bofstream\b|\bO_CREAT\b|mode::(?!read\b)\w+|commit_point_\.write")
+# These write only before the actors start or after they have ended, in another process, outside the data directory, or on behalf of a
+# row above.
+NOT_ACTORS = ("actors/node/node_data", "actors/node/start_data", "actors/node/order_desk", "actors/node/start_record", "actors/config/preflight",
+              "actors/mirror/stale_import", "actors/mirror/protocol/recopy", "actors/mirror/protocol/note", "actors/backup/backup_service",
+              "actors/audit/", "actors/extension/audit_file", "actors/client/", "actors/operations/")
 
 
 def code_of(text):
@@ -108,6 +153,30 @@ def shared_fields_in(text):
     return [field for field in fields if re.search(r"[&*]|mutable|atomic|relaxed|" + SHARING, field) and field not in SHARED_FIELDS]
 
 
+def file_errors_in(name, text):
+    code = code_of(text)
+    if name == WIRING[0]:
+        yield from (f"has {one}, which FILE_INTERFACES does not list" for one in re.findall(r"^class (\w+)", code, re.M) if one not in FILE_INTERFACES)
+    for interface, actors in FILE_INTERFACES.items():
+        if re.search(rf"\b{interface}\b", code) and not name.startswith(WIRING + actors):
+            yield f"uses {interface}, which belongs to another actor; send that actor a message"
+    if name.startswith(NOT_ACTORS):
+        return
+    place = name
+    for line in code.splitlines():
+        if name == SYSTEM_FILES and (method := re.search(r"(\w+)\(.*\) override", line)):
+            place = method[1]
+        if FILE_WRITE.search(line) and not any(re.search(call, line) and place == only for call, only in FILE_WRITERS.values()):
+            yield f"`{line.strip()}` writes a file that FILE_WRITERS does not give to {place}"
+
+
+FILE_BREACHES = [
+    ("actors/core/broadcast_actor.cpp", "  log_writer_files& files_;"), ("actors/node/status_actor.cpp", "  data_files& files_;"),
+    ("actors/core/commit_actor.cpp", "  std::ofstream(path) << zxid;"), ("actors/data_files.hpp", "class more_files {"),
+    ("actors/node/port_mover.cpp", "  persistence::write_known_members(directory, now, listed);"),
+    ("actors/node/system_environment.hpp", "  void note() const override { medium_.replace(data_dir_ / persistence::resync_file, text); }"),
+    (SYSTEM_FILES, "  void store_last_members(const zab::membership& now) override { persistence::write_known_members(data_dir_, now); }"),
+]
 BREACHES = [
     '#include "actors/gateway/gateway.hpp"', '#include "actors/core/commit_actor.hpp"', "  commit_stats& theirs;",
     "if (stats_.learners > 1) return;", "  stats_.learners = stats_.logged;", "actor(caf::actor_config&, const tree::database&);",
@@ -133,6 +202,10 @@ def main():
                          (DECIDERS[2], "  const peer_contacts& contacts_;")):
         if not decides_on_statistics(name, breach):
             wrong.append(f"this test overlooks: {breach}")
+    wrong += [f"{name}: {error}" for name, text in sources.items() for error in file_errors_in(name, text)]
+    wrong += [f"{file}: {place} no longer writes it" for file, (call, place) in FILE_WRITERS.items()
+              if not re.search(call, code_of(sources.get(place, sources[SYSTEM_FILES])))]
+    wrong += [f"this test overlooks in {name}: {breach}" for name, breach in FILE_BREACHES if not any(file_errors_in(name, breach))]
     sample = "actors/core/broadcast_actor.cpp"
     for breach in BREACHES:
         if not any(errors_in(sources | {sample: f"{sources[sample]}\n{breach}\n"}, sample)):

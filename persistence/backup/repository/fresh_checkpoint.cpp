@@ -16,6 +16,7 @@ namespace {
 
 /// A node lets its log grow beyond this size only under scattered updates.
 constexpr std::uint64_t long_log_bytes = std::uint64_t{32} << 20;
+constexpr std::chrono::milliseconds poll_interval{10};
 constexpr std::chrono::seconds acceptance_timeout{3};
 constexpr std::chrono::seconds least_checkpoint_timeout{10};
 constexpr std::uint64_t slowest_checkpoint_bytes_per_s = std::uint64_t{16} << 20;
@@ -51,7 +52,7 @@ void await_fresh_checkpoint(const node_files& node, const std::function<void()>&
   const auto wait_until = [&](std::chrono::seconds timeout, const auto& is_done) {
     const auto deadline = std::chrono::steady_clock::now() + timeout;
     while (!is_done() && std::chrono::steady_clock::now() < deadline) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+      std::this_thread::sleep_for(poll_interval);
       on_wait();
     }
   };

@@ -36,8 +36,8 @@ struct feed_fixture {
   feed_fixture() {
     node_config c;
     c.trim_step = 1, c.log_retain = 1;
-    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, stats,
-                                   stats.events, std::make_unique<persistence::memory_log>());
+    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, files,
+                                   &files, stats, stats.events, std::make_unique<persistence::memory_log>());
     feed = spawn_for<feed_actor>({test, test, log_writer_inbox(writer)}, system, c.chunk_bytes);
   }
   ~feed_fixture() {
@@ -63,6 +63,7 @@ struct feed_fixture {
 
   std::uint64_t token = 0;
   stopped_clocks env;
+  no_files files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};

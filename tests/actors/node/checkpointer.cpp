@@ -40,7 +40,8 @@ struct checkpointer_fixture {
     const checkpointer_settings settings{.chunk_bytes = 1, .scrub_bytes = 0};  // an entry a chunk
     auto state = std::make_unique<memory_state>();
     state->write(delta(former, 2));
-    checkpoint = spawn_for<checkpointer>({test, test, test, test}, system, settings, env, stats, std::move(state));
+    checkpoint =
+        spawn_for<checkpointer>({test, test, test, test}, system, settings, env, files, stats, std::move(state));
     memory_state leader;
     leader.write(delta(of_leader, 9));
     do chunks.push_back(leader.read_chunk(static_cast<std::uint32_t>(chunks.size()), 1));
@@ -94,6 +95,7 @@ struct checkpointer_fixture {
   void role(commit::role r) { tell(msg::role{{r, 2, 1}}); }
 
   stopped_clocks env;
+  no_files files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
@@ -196,7 +198,7 @@ TEST_CASE("spooled parts are written before the last part, unless an install rep
     change.initCreate().setParentCreates(i);
     db.apply(ours - 5 + i, txn.asReader(), ignored);
   }
-  auto spool = std::make_unique<persistence::checkpoint_spool>(f.env.scratch_file(), 1, UINT64_MAX);
+  auto spool = std::make_unique<persistence::checkpoint_spool>(f.files.open_scratch_file(), 1, UINT64_MAX);
   std::optional<tree::state_changes> last_part;
   while (!last_part) last_part = spool->fill(db);
   f.install(0);
@@ -238,8 +240,8 @@ TEST_CASE("a checkpoint of a few large values that does not fit waits, until del
   auto state = std::make_unique<persistence::lmdb_state>("node/state", 1 << 20, device.medium());
   device.resize(device.used_bytes() + 300'000);
   const checkpointer_settings settings{.chunk_bytes = 1, .scrub_bytes = 0, .memory_bytes = 1 << 30};
-  const auto full =
-      spawn_for<checkpointer>({f.test, f.test, f.test, f.test}, f.system, settings, f.env, f.stats, std::move(state));
+  const auto full = spawn_for<checkpointer>({f.test, f.test, f.test, f.test}, f.system, settings, f.env, f.files,
+                                            f.stats, std::move(state));
   const auto set_rows = [&](zxid_t zxid, std::uint64_t rows, const std::string& value) {
     tree::state_delta changes{zxid, {}};
     for (std::uint64_t key = 1; key <= rows; ++key) changes.entries.push_back({tree::table::nodes, key, value});

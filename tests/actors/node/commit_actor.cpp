@@ -35,7 +35,7 @@ struct commit_fixture {
     to.log_writer = test;
     to.checkpointer = test;
     to.feed = test;
-    commit = spawn_for<commit_actor>(to, system, nullptr, commit_settings_of(c, {}), env, stats,
+    commit = spawn_for<commit_actor>(to, system, nullptr, commit_settings_of(c, {}), env, files, stats,
                                      std::make_unique<tree::database>());
   }
   ~commit_fixture() {
@@ -63,6 +63,7 @@ struct commit_fixture {
   }
 
   stopped_clocks env;
+  no_files files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};

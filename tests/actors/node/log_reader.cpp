@@ -62,8 +62,8 @@ struct log_reader_fixture {
   log_reader_fixture() {
     reader = spawn<log_reader, caf::detached>(system);
     writer = log_writer_inbox(spawn_for<log_writer>({test, test, test, {}, {}, reader, {}}, system,
-                                                    log_writer_settings_of({}, 0), env, stats, stats.events,
-                                                    std::make_unique<slow_log>(disk)));
+                                                    log_writer_settings_of({}, 0), env, files, &files, stats,
+                                                    stats.events, std::make_unique<slow_log>(disk)));
     log_reader::connect(reader, {test, writer});
     persist({zab::set_accepted_epoch{1}, zab::set_current_epoch{1}});
     append();
@@ -96,6 +96,7 @@ struct log_reader_fixture {
   std::uint64_t token = 0;
   zxid_t last = make_zxid(1, 0);
   hasty_clock env;
+  no_files files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};

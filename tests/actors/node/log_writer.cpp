@@ -37,6 +37,14 @@ struct trimmed_log : memory_log {
   std::atomic<std::uint64_t>& reusable;
 };
 
+/// The test may read the record after it has received a message that the log writer sent later.
+struct recorded_files : no_files {
+  void store_members(const zab::membership& now) override { writes.push_back(std::to_string(now.version)); }
+  void store_first_epoch(zab::instance_id) override { writes.emplace_back("epoch"); }
+  void request_resync() override { writes.emplace_back("resync"); }
+  std::vector<std::string> writes;
+};
+
 /// The test stands for all other actors.
 struct log_writer_fixture {
   /// `checkpoint`: what a former life has left one of.
@@ -50,8 +58,8 @@ struct log_writer_fixture {
     for (std::uint32_t i = 1; i <= left_over; ++i)
       log->write(std::vector<zab::persist_op>{
           zab::append_records{{{make_zxid(1, i), shared_bytes::copy_of("of a former life")}}}});
-    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, stats,
-                                   stats.events, std::move(log), checkpoint);
+    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, files,
+                                   &files, stats, stats.events, std::move(log), checkpoint);
   }
   ~log_writer_fixture() {
     caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
@@ -102,6 +110,7 @@ struct log_writer_fixture {
   std::uint64_t token = 0;
   std::atomic<std::uint64_t> free{2 * min_free_bytes}, reusable{0};
   fake_disk env{free};
+  recorded_files files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
@@ -298,6 +307,16 @@ TEST_CASE("the log writer keeps a former life's log that is no longer than what 
   f.self->send(f.writer, box(msg::checkpointed{make_zxid(1, log_retain)}));
   f.self->send(f.writer, box(msg::log_read{{2, 0, 1, 1}}));
   f.self->receive(unbox([&](boxed<msg::log_read_done>& m) { CHECK(m->result.position == 0); }));
+}
+
+TEST_CASE("a node that gives up its data stops only after its earlier writes and its last members are stored") {
+  log_writer_fixture f;
+  f.self->send(f.writer, box(msg::persist{1, {zab::set_accepted_epoch{1}, zab::set_current_epoch{1}}}));
+  zab::membership others;
+  others.version = 7;
+  f.self->send(f.writer, box(msg::give_up_data{.reason = {.why = "a test"}, .members = others, .resyncs = true}));
+  f.self->receive(unbox([](boxed<msg::fatal>& m) { CHECK(m->why == "a test"); }));
+  CHECK(f.files.writes == std::vector<std::string>{"epoch", "7", "resync"});
 }
 
 }  // namespace

@@ -37,8 +37,8 @@ struct subscription_fixture {
       std::unique_ptr<persistence::log_store> log = std::make_unique<persistence::memory_log>()) {
     node_config c;
     c.trim_step = 1, c.log_retain = 1;
-    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, stats,
-                                   stats.events, std::move(log));
+    writer = spawn_for<log_writer>({test, test, test, {}, {}, {}, {}}, system, log_writer_settings_of(c, 0), env, files,
+                                   &files, stats, stats.events, std::move(log));
     watch::subscription_limits l;
     l.recent_bytes = 0;
     start_notifier(nullptr, l);
@@ -110,6 +110,7 @@ struct subscription_fixture {
   std::uint64_t token = 0;
   std::deque<std::string> frames;
   stopped_clocks env;
+  no_files files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};

@@ -22,12 +22,13 @@ class ends_when_told final : public io::event_based_actor {
 TEST_CASE("a node ends though a factory holds up the keeper of in-node actors") {
   std::promise<int> ended;
   stopped_clocks env;
+  no_files files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system(cfg);
   io::scoped_actor held_up(system);
   const supervisor_recipients to{{}, {}, {system.spawn<ends_when_told>()}, caf::actor_cast<caf::actor>(held_up)};
-  auto it = spawn_for<supervisor>(to, system, nullptr, node_id{1}, true, env, stats.events,
+  auto it = spawn_for<supervisor>(to, system, nullptr, node_id{1}, true, env, files, stats.events,
                                   [&](int code) { ended.set_value(code); });
   caf::anon_send(it, box(msg::shut_down{"a test"}));
   CHECK(ended.get_future().get() == 0);
