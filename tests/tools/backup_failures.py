@@ -315,7 +315,8 @@ class GracefulStop(ScheduledBackups):
         self.client()
         self.wait_until("the upload", started.exists)
         worker, command = self.backup_process(), int(started.read_text())
-        os.kill(worker, signal.SIGSTOP)  # Now only the kernel can end it.
+        self.addCleanup(lambda: harness.alive(command) and os.killpg(command, signal.SIGKILL))
+        os.kill(worker, signal.SIGSTOP)  # Now the process can end neither itself nor its command.
         self.ensemble.kill(1)
         self.wait_until("the end of both processes", lambda: not harness.alive(worker) and not harness.alive(command))
         spool = pathlib.Path(self.ensemble.data(1), "spool")

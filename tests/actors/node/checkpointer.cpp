@@ -3,12 +3,16 @@
 #include <capnp/message.h>
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <caf/actor_system_config.hpp>
+#include <fstream>
 
+#include "actors/node/checkpoint_request_watch.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "simulator/disk/disk.hpp"
 #include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
+#include "tests/persistence/fixture.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -33,6 +37,11 @@ tree::state_delta delta(zxid_t zxid, std::uint64_t sessions) {
 
 constexpr zxid_t former = make_zxid(1, 10), ours = make_zxid(1, 20), of_leader = make_zxid(2, 30),
                  later = make_zxid(2, 40);
+
+struct requesting_backup : no_files {
+  bool take_checkpoint_request() override { return has_request.exchange(false); }
+  std::atomic<bool> has_request = false;
+};
 
 /// The test stands for all other actors. Another state store gives the leader's checkpoint, in several chunks.
 struct checkpointer_fixture {
@@ -95,7 +104,7 @@ struct checkpointer_fixture {
   void role(commit::role r) { tell(msg::role{{r, 2, 1}}); }
 
   stopped_clocks env;
-  no_files files;
+  requesting_backup files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
@@ -283,6 +292,21 @@ TEST_CASE("what an install holds that was given up is released when the node ser
   bool refused = false;  // it is not the next one any more
   f.self->receive(unbox([&](boxed<msg::installed>&) {}, [&](boxed<msg::fatal>&) { refused = true; }));
   CHECK(refused);
+}
+
+TEST_CASE("the request of a backup reaches the commit actor without a tick") {
+  checkpointer_fixture f;
+  const persistence::scratch data;
+  const auto request = persistence::checkpoint_request_file(data.path);
+  std::filesystem::create_directory(request.parent_path());
+  io::io_thread loop(f.system);
+  checkpoint_request_watch watch(loop, data.path, checkpointer_inbox(f.checkpoint));
+  f.files.has_request = true;
+  REQUIRE(std::ofstream(request).good());
+  loop.turn();
+  f.stands();  // The checkpointer answers this after the request.
+  REQUIRE_FALSE(f.files.has_request);
+  f.self->receive(unbox([](boxed<msg::checkpoint_wanted>& m) { CHECK(m->is_wanted); }));
 }
 
 }  // namespace
