@@ -346,7 +346,7 @@ ensemble::ensemble(stage& s, world& w)
   };
   network_ = std::make_unique<network>(world_, ids_, std::move(r));
   ports::node_side p;
-  p.up = [this](node_id id) { return at(id).up && !is_stray(id); };
+  p.up = [this](node_id id) { return at(id).up && (clients_reach_strays || !is_stray(id)); };
   p.when_awake = [this](node_id id, std::function<void()> f) { when_awake(id, 0, std::move(f)); };
   p.requests = [this](node_id id, std::shared_ptr<request_batch> b) {
     at(id).inboxes.commit.send(boxed<request_batch>{std::move(b)});

@@ -54,6 +54,9 @@ class ensemble {
   log_records history_up_to(zxid_t) const;
   /// The wiped node is going to bootstrap an ensemble of its own. No client reaches it until it has rejoined.
   void expect_stray(node_id);
+  bool clients_reach_strays = false;  ///< for scripts, which keep the history of each ensemble apart
+  /// The next start of the stopped node sets its data aside.
+  void expect_empty_start(node_id id) { on_emptied(at(id)); }
   std::size_t lineage() const { return current_; }
   bool belongs(node_id id) const { return nodes_.at(id)->lineage == current_; }  ///< to the ensemble that counts
   bool is_stray(node_id id) const { return nodes_.at(id)->lineage > current_; }
@@ -112,6 +115,7 @@ class ensemble {
   std::function<void(node_id, zxid_t applied)> on_stopped;  ///< gracefully
   bool is_replacing = false;                                ///< `restore` replaces the data of running nodes
   observer& watch() { return observers_[current_]; }
+  const observer& watch(std::size_t lineage) const { return observers_.at(lineage); }
   /// Everyone in service but the forsaken is up, in one epoch, with all that was committed, and nothing is under way.
   bool converged(std::string* why) const;
   bool without_sessions(std::string* why) const;

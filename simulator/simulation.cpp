@@ -1,9 +1,5 @@
 #include "simulator/simulation.hpp"
 
-#include <spdlog/details/null_mutex.h>
-#include <spdlog/sinks/base_sink.h>
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <iterator>
 #include <optional>
@@ -13,47 +9,29 @@
 #include "simulator/checks/clone_check.hpp"
 #include "simulator/checks/full_disk_check.hpp"
 #include "simulator/checks/gray_failure_check.hpp"
+#include "simulator/checks/history_verdict.hpp"
 #include "simulator/checks/remedy_check.hpp"
 #include "simulator/checks/status_check.hpp"
 #include "simulator/checks/way_back_check.hpp"
 #include "simulator/clients/subscriber.hpp"
-#include "simulator/clients/users.hpp"
 #include "simulator/clients/watcher.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/faults/faults.hpp"
-#include "simulator/history/check.hpp"
-#include "simulator/history/transaction_reader.hpp"
-#include "simulator/history/wgl.hpp"
 #include "simulator/operator/ensemble_operator.hpp"
 #include "simulator/recovery/careless_operator.hpp"
 #include "simulator/recovery/online_recovery_check.hpp"
 #include "simulator/recovery/recovery_operator.hpp"
+#include "simulator/server_log.hpp"
 
 namespace troupe::sim {
 
 namespace {
 
-/// What the actors say to the operator is a part of the trace.
-class trace_sink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
- public:
-  explicit trace_sink(world& w) : world_(w) {}
-
- private:
-  void sink_it_(const spdlog::details::log_msg& m) override {
-    world_.trace([&] { return "  says: " + std::string(m.payload.data(), m.payload.size()); });
-  }
-  void flush_() override {}
-  world& world_;
-};
-
 class run_of_one_seed {
  public:
   run_of_one_seed(stage& s, const options& o, keep k) : world_(o), nodes_(s, world_) {
     world_.keep_trace(k == keep::trace || o.trace);
-    former_ = spdlog::default_logger();
-    auto logger = std::make_shared<spdlog::logger>("simulation", std::make_shared<trace_sink>(world_));
-    logger->set_level(world_.tracing() ? spdlog::level::info : spdlog::level::off);
-    spdlog::set_default_logger(std::move(logger));
+    server_log_.emplace(world_);
     if (o.backups) backups_ = std::make_unique<backups>(world_, nodes_);
     add_clients();
     for (int i = 1; i <= o.subscribers; ++i)
@@ -63,8 +41,6 @@ class run_of_one_seed {
       watchers_.push_back(std::make_unique<watcher>(world_, nodes_, seen_,
                                                     static_cast<history::client_id>(o.clients + o.subscribers + i)));
   }
-
-  ~run_of_one_seed() { spdlog::set_default_logger(former_); }
 
   outcome play(bool keep_history) {
     outcome out;
@@ -262,48 +238,14 @@ class run_of_one_seed {
     }
   }
 
-  /// A transaction has its time from the leader's wall clock, which shows the world's unless it was made to jump, while
-  /// the leader waits by a monotonic one that may run too fast. What a follower's client asks may take any time until the
-  /// leader hears of it, so only the opening of a session counts as a sign of life.
-  void claim_expiry_times() {
-    if (world_.times("wall clock jump")) return;
-    constexpr std::int64_t rounding_ms = 2;
-    auto fast_ms = world_.set.max_session_timeout_ms * world_.set.drift_percent / 100;
-    seen_.set.clock_offset_ms = wall_start_ms;
-    seen_.set.expiry_tolerance_ms = static_cast<std::int32_t>(fast_ms + rounding_ms);
-    world_.count("expiry times judged");
-  }
-
   void judge() {
-    seen_.set.name = "seed " + std::to_string(world_.set.seed);
-    seen_.set.tick_ms = static_cast<std::int32_t>(world_.set.tick_ms);
-    seen_.set.orphans = world_.set.closing_bytes != 0;
-    seen_.set.local_sessions = world_.set.local_sessions;
-    seen_.set.enforces_quotas = world_.set.enforces_quotas;
-    seen_.set.linearizable_reads = world_.set.linearizable_reads;
-    seen_.set.super_digest = super_digest(world_.set);
-    claim_expiry_times();
-    for (auto& r : nodes_.watch().committed()) seen_.log.push_back(history::read_transaction(r.zxid, r.payload.view()));
+    complete_history(world_, nodes_.watch(), seen_);
     world_.count("committed transaction", seen_.log.size());
     count_rare_transactions();
     judge_subscriptions();
     judge_watches();
-    history::options o;
-    for (auto& r : history::rules())
-      if (world_.set.disabled_checks.contains(std::string(r.name))) o.disabled.insert(std::string(r.name));
     // The log of a recovered ensemble begins with what the clients of another history asked for. Nor is `undelete` recorded.
-    const bool has_other_writers = !former_clients_.empty() || world_.times("session of a command") != 0;
-    if (has_other_writers) o.disabled.insert("asked");
-    o.max_breaches = 1;
-    if (auto found = history::check(seen_, o); !found.empty())
-      throw violation("history/" + found.front().rule, history::describe(seen_, found.front()));
-    if (has_other_writers || world_.set.disabled_checks.contains("linearizable")) return;
-    auto w = history::check_linearizable(seen_, {.max_steps = 50'000});
-    world_.count("linearizable: registers judged", w.znodes);
-    world_.count("linearizable: operations judged", w.operations);
-    world_.count("linearizable: registers not decided", w.undecided);
-    if (w.verdict == history::linearizability::no)
-      throw violation("history/linearizable", "no order of the operations on " + w.path + " explains what clients saw");
+    judge_history(world_, seen_, !former_clients_.empty() || world_.times("session of a command") != 0);
   }
 
   void count_rare_transactions() {
@@ -327,8 +269,8 @@ class run_of_one_seed {
     if (auto fault = fault_of(all, seen_.log); !fault.empty()) world_.breach("persistent_watches", fault);
   }
 
-  std::shared_ptr<spdlog::logger> former_;
   world world_;
+  std::optional<server_log> server_log_;
   history::history seen_;
   ensemble nodes_;
   status_check status_{world_, nodes_};

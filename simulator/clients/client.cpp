@@ -58,7 +58,8 @@ void client::connect() {
     do node_ = nodes_[chance_.draw(nodes_.size())];
     while (node_ == avoided_ && nodes_.size() > 1);
   }
-  avoided_ = wanted_ = 0;
+  avoided_ = 0;
+  if (!stays_) wanted_ = 0;
   ++connections_;
   heard_us_ = world_.now_us();
   conn_ = ports_.connect(node_, &hooks_);
@@ -158,6 +159,18 @@ void client::visit(node_id node) {
   if (connected_to() == node) return;
   wanted_ = node;
   vanish(chance_.between(100, 2000));
+}
+
+void client::stay_with(node_id node) {
+  stays_ = true;
+  wanted_timeout_ms_ = static_cast<std::int32_t>(world_.set.max_session_timeout_ms);
+  visit(node);
+}
+
+history::call_id client::ask(history::request request) {
+  const auto id = next_call();
+  send(std::move(request), next_xid_++);
+  return id;
 }
 
 void client::keep_alive(std::uint64_t connection_count) {

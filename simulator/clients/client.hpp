@@ -38,6 +38,14 @@ class client {
   node_id connected_to() const { return state_ == state::online ? node_ : 0; }
   std::string state_text() const;
 
+  // ---- for scripts, which call neither `start` nor `finish`
+  /// The client connects to this node at once, and to no other one afterwards.
+  void stay_with(node_id);
+  bool may_ask() const { return state_ == state::online && login_.xid == 0; }
+  history::call_id ask(history::request);
+  session_id session() const { return session_; }
+  zxid_t last_zxid() const { return last_zxid_; }
+
  private:
   struct call {
     history::call_id id;
@@ -56,7 +64,6 @@ class client {
   void on_connect_response(std::string_view);
   void begin_service();
   void forget_session();
-  bool may_ask() const { return state_ == state::online && login_.xid == 0; }
   history::call_id next_call() const { return history_.entries.size() + 1; }
   void on_reply(std::string_view);
   void on_event(std::string_view body, zxid_t);
@@ -125,6 +132,7 @@ class client {
   void disturbed(const char* by);
   conn_id conn_ = 0;
   node_id node_ = 0, avoided_ = 0, wanted_ = 0;
+  bool stays_ = false;             ///< with the node `wanted_`
   std::uint64_t connections_ = 0;  ///< so far: timers of an earlier one know that they are late
   session_id session_ = 0;
   std::string password_ = std::string(16, '\0');

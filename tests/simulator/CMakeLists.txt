@@ -24,6 +24,12 @@ add_test(NAME sim COMMAND test_sim --test-suite-exclude=seeds,same_seed)
 add_test(NAME sim/same_seed COMMAND test_sim --test-suite=same_seed)
 set_tests_properties(sim sim/same_seed PROPERTIES LABELS simulation COST 100)
 
+file(GLOB test_sources CONFIGURE_DEPENDS scripts/*.cpp)
+troupe_doctest(test_scripts test_headers_actors SOURCES ${test_sources} LINK troupe_sim)
+troupe_link_for_speed(test_scripts ${troupe_simulator_targets})
+add_test(NAME sim/scripts COMMAND test_scripts)
+set_tests_properties(sim/scripts PROPERTIES LABELS simulation COST 100)
+
 # Campaigns use all cores, and run alone: beside them, nodes of other tests stand still for seconds.
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 add_test(NAME sim/first_seeds COMMAND troupe-simulate --seeds 1..200 --jobs ${cores})

@@ -1,0 +1,31 @@
+// A wiped member whose file lists only itself bootstraps an ensemble of its own if no other member reaches it.
+
+#include "tests/simulator/scripts/procedures.hpp"
+
+namespace {
+
+/// Node 2 bootstraps alone, and stays cut off from the members 1 and 3.
+void let_node_2_bootstrap(troupe::sim::script& s) {
+  start_with_data(s, {1, 2, 3});
+  s.stop(2);
+  s.wipe(2);
+  s.list(2, 2);
+  s.disconnect(2, {1, 3});
+  s.expect_own_ensemble(2);
+  s.start(2);
+  s.expect_in_sync(2);
+  s.expect_in_sync({1, 3});
+}
+
+}  // namespace
+
+SCRIPT("a new node that reaches a member does not join a member that has bootstrapped alone", .voters = 3) {
+  let_node_2_bootstrap(s);
+  s.list(4, {1, 2, 3, 4});
+  s.disconnect(4, {1, 3});
+  s.start(4);
+  s.expect_log("before joining the single node 2");
+  s.connect(4, {1, 3});
+  s.add_voter(4);
+  s.expect_znodes({1, 3, 4}, {"/before"});
+}
