@@ -1,6 +1,7 @@
 #include "cluster/commit/clients/session_opener.hpp"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "base/hex.hpp"
@@ -28,6 +29,13 @@ void session_opener::on_members(const zab::membership& now) {
   standalone_ = now.members.size() == 1 && now.find(settings_.self) != nullptr;
 }
 
+/// For a zxid after the applied one. A learner can apply a transaction before its leader does. The pending transactions follow the
+/// applied one without a gap, or begin a new epoch.
+bool session_opener::may_be_pending(zxid_t zxid) const {
+  const auto before_pending = std::max(replica_.zxid(), make_zxid(epoch_of(zxid), 0));
+  return zxid > before_pending && std::cmp_less_equal(zxid - before_pending, writes_.pending_transactions());
+}
+
 void session_opener::on_connect_request(connection& client, std::string_view frame, effects& fx) {
   const auto request = decode_connect(frame, on_actor_port(client.id));
   if (!request || replica_.has_returned()) return connections_.close(client, fx);
@@ -42,8 +50,8 @@ void session_opener::on_connect_request(connection& client, std::string_view fra
   if (reattaches && knows_password) sessions_.touch(request->session);
   if (request->last_zxid_seen > replica_.zxid()) {
     // A standalone node has applied its whole log only once it leads.
-    const bool has_everything = standalone_ && service_.leads();
-    if (!has_everything) return connections_.close(client, fx);
+    const bool is_lost = standalone_ && service_.leads() && !may_be_pending(request->last_zxid_seen);
+    if (!is_lost) return connections_.close(client, fx);
     // No other node can have what the client has seen, so the client would reconnect forever.
     fx.log.push_back("a client has seen transaction " + to_hex(request->last_zxid_seen) +
                      ", but the data of this standalone node ends at " + to_hex(replica_.zxid()) +

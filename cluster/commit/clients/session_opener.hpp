@@ -36,6 +36,7 @@ class session_opener {
   upgrade_result upgrade_if_needed(connection&, zk::op, std::string_view body, effects&);
 
  private:
+  bool may_be_pending(zxid_t) const;
   /// False if the leader must be asked.
   bool connect_without_leader(connection&, const connect_request&, std::int32_t timeout_ms, effects&);
   void accept_local(connection&, session_id, std::int32_t timeout_ms, effects&);
@@ -47,7 +48,7 @@ class session_opener {
   connection_table& connections_;
   session_table& sessions_;
   write_submitter& writes_;
-  bool standalone_;  ///< no other node can have what this one lacks
+  bool standalone_;  ///< this node is the only member; learners that are not members may follow it
 };
 
 }  // namespace troupe::commit

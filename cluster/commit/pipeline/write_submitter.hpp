@@ -41,6 +41,8 @@ class write_submitter {
   void drain_backlog(effects&);
   void on_tick() { backlog_.on_tick(clock_.uptime_ms(), load()); }
   std::size_t queued() const { return backlog_.size(); }
+  /// Leading: the number of transactions that are proposed, but not yet applied.
+  std::uint64_t pending_transactions() const { return preparation_.pending().pending(); }
   /// After a change of role. Drops all that was meant for the former leader, and starts or stops the preparation.
   void restart(const tree::database&, effects&);
 

@@ -91,6 +91,28 @@ TEST_CASE("a node that is alone and has lost its data lets clients start anew, a
   CHECK(anew.take_session());
 }
 
+TEST_CASE("a standalone node reports a loss of data only if the client has seen more than its pending transactions") {
+  commit::settings standalone;
+  standalone.alone = true;
+  ensemble e(1, standalone);
+  client(e).connect();
+  client opening(e);
+  opening.ask_session(10000, 0, std::string(16, '\0'), 0);  // This is the only pending transaction.
+  const auto reports_loss = [&](zxid_t seen) {
+    e.warnings.clear();
+    const auto password = session::password_of(0xabc);
+    client ahead(e);
+    ahead.ask_session(10000, 0xabc, {password.data(), password.size()}, seen);
+    return !e.warnings.empty();
+  };
+  const auto applied = e.db().zxid();
+  CHECK_FALSE(reports_loss(applied + 1));
+  CHECK(reports_loss(applied + 2));
+  CHECK_FALSE(reports_loss(make_zxid(epoch_of(applied) + 1, 1)));
+  CHECK(reports_loss(make_zxid(epoch_of(applied) + 1, 2)));
+  CHECK(reports_loss(make_zxid(epoch_of(applied) + 1, 0)));
+}
+
 TEST_CASE("a node without a leader closes connections at once") {
   ensemble e;
   e.role(1, commit::role::looking);
