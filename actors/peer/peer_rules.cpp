@@ -219,11 +219,13 @@ const edited_host* peer_rules::edited_host_of(node_id id, std::int64_t now_ms) c
 }
 
 /// Where files are followed, a successor at a new address must join before the others restart, or those restarts cost the quorum.
+/// It may be a retired directory, because the old machine can take the place back for as long as no node has reloaded its file.
+/// A stale file cannot admit a retired directory this way: only an edit since the node last applied its file counts.
 bool peer_rules::is_successor(const handshake& state, std::int64_t now_ms) const {
   const auto& said = state.said;
-  if (!options_.membership.from_file || state.dialed != 0 || options_.instances.is_retired(said.instance)) return false;
+  if (!options_.membership.from_file || state.dialed != 0) return false;
   if (connected_.contains(said.from) && connected_.at(said.from).instance != said.instance) return false;
-  if (may_call_from_anywhere(options_, said)) return true;
+  if (!options_.instances.is_retired(said.instance) && may_call_from_anywhere(options_, said)) return true;
   const auto* edited = edited_host_of(said.from, now_ms);
   return edited != nullptr && is_at_host(*edited, state.peer_address, said.clients.host);
 }

@@ -271,14 +271,16 @@ TEST_CASE_FIXTURE(called_voter, "an empty caller takes the place of a disconnect
   CHECK_FALSE(admits(empty));
 }
 
-TEST_CASE_FIXTURE(called_voter, "a copy is compared with the file on disk, whose address is never dialed") {
+TEST_CASE_FIXTURE(called_voter,
+                  "a copy or a retired directory is compared with the file on disk, which is never dialed") {
   CHECK_FALSE(admits(copy));
   rules.on_edited_host({2, "staging", {"127.0.0.8"}}, 0);
   CHECK_FALSE(admits(copy));
+  CHECK_FALSE(admits(retired));
   CHECK(readings == 1);
   rules.on_edited_host({2, "new", {"127.0.0.9"}}, 0);
   CHECK(admits(copy));
-  CHECK_FALSE(admits(retired));
+  CHECK(admits(retired));
   CHECK(rules.dials().next_address(2, 0).host == "old");
   CHECK_FALSE(admits(copy, 60'000));
   CHECK(readings == 2);

@@ -74,6 +74,20 @@ void expect_no_quorum_of_old_machines(script& s, new_disk disk) {
 
 }  // namespace
 
+SCRIPT("the successor that the files name gets its place back after the old machine has run",
+       .members_from_file = true) {
+  start_with_data(s, {1, 2, 3});
+  let_old_machine_run_in_between(s);
+  s.expect_to_survive(s.leader() == 1 ? 2 : 1);
+}
+
+SCRIPT("the successor that the files name gets its place back although the transaction log has the old address",
+       .voters = 2, .members_from_file = true) {
+  start_with_recorded_addresses(s);
+  let_old_machine_run_in_between(s);
+  s.expect_to_survive(s.leader() == 1 ? 2 : 1);
+}
+
 SCRIPT(
     "the successor that the files name gets its place back from nodes that reload only after the old machine has run",
     .voters = 2, .members_from_file = true) {
