@@ -324,6 +324,7 @@ ensemble::ensemble(stage& s, world& w)
       if (what == msg::channel::backup) return on_backup_frame(to, from, body);
       if (what == msg::channel::zab && at(to).role == commit::role::leading)
         observer_of(at(to)).on_receive(at(to), from, zab::decode_message(body));
+      if (what == msg::channel::zab) record_introduction(at(to), from, body);
       msg::peer_frames frames;
       frames.list.push_back({from, what, body});
       if (what == msg::channel::election)
@@ -499,6 +500,8 @@ void ensemble::start(node_id id) {
   n.port.emplace(
       std::move(links), file, [this, id] { return config_of(id); }, n.host, world_.now_ms());
   n.decides_alone = plan.storage.decides_alone;
+  n.started_ms = clock_us(world_, n) / 1000;
+  n.has_met_ensemble = false;
   make_actors(n, config, std::move(opened));
   network_->node_started(id);
 }

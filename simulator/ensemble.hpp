@@ -134,6 +134,8 @@ class ensemble {
   void on_emptied(node&);
   void note_retired_instances(const zab::membership&);
   void pass_on_news(node&);
+  void record_introduction(node& to, node_id from, const shared_bytes& frame);
+  bool may_join_stray(const node& newcomer, const node& stray) const;
   void check_apart(const node& from, const node& to, const zab::message&);
   bool shake_hands(node&, node&);
   void correct_lone_file(node&, const std::string& why);

@@ -62,19 +62,32 @@ void ensemble::expect_stray(node_id id) {
   observers_.emplace_back(world_, zab::membership{at(id).file.members}, ids_);
 }
 
+void ensemble::record_introduction(node& to, node_id from, const shared_bytes& frame) {
+  if (to.has_met_ensemble || to.zab->last_logged() != 0 || !belongs(from)) return;
+  to.has_met_ensemble = std::holds_alternative<zab::introduction>(zab::decode_message(frame).body);
+}
+
+/// To a node without data that no member reaches, a stray looks like a single node that is to be grown. The node cannot tell whether
+/// the members are stopped or cut off. It must give them the peer timeout to answer, unless the stray has already grown.
+bool ensemble::may_join_stray(const node& newcomer, const node& stray) const {
+  const bool lists_only_strays = std::ranges::all_of(newcomer.file.members, [&](const zab::member& one) {
+    return one.id == newcomer.id || (nodes_.contains(one.id) && is_stray(one.id));
+  });
+  const bool no_member_runs = std::ranges::none_of(membership_.members, [&](const zab::member& one) {
+    return one.id == newcomer.id || (nodes_.contains(one.id) && nodes_.at(one.id)->up && !is_stray(one.id));
+  });
+  if (lists_only_strays || no_member_runs) return true;
+  const bool has_waited = newcomer.env->monotonic_ms() - newcomer.started_ms >= world_.set.link_timeout_ms;
+  return !newcomer.has_met_ensemble && (has_waited || !stray.zab->members().is_provisional());
+}
+
 void ensemble::check_apart(const node& from, const node& to, const zab::message& m) {
-  // To a node without data that hears of nobody else, a stray looks like a single node that is to be grown. It belongs to
-  // the stray from then on, and has to give way like it.
+  // A node that joins a stray belongs to the stray from then on, and has to give way like it.
   const bool joins = std::holds_alternative<zab::follower_info>(m.body) && from.zab->last_logged() == 0;
   const bool involves_stray = from.lineage != to.lineage && std::min(from.lineage, to.lineage) >= current_;
-  const bool lists_only_strays = std::ranges::all_of(from.file.members, [&](const zab::member& one) {
-    return one.id == from.id || (nodes_.contains(one.id) && is_stray(one.id));
-  });
-  const bool is_unanswered_newcomer =
-      joins && std::ranges::none_of(membership_.members, [&](const zab::member& one) {
-        return one.id == from.id || (nodes_.contains(one.id) && at(one.id).up && !is_stray(one.id));
-      });
-  if (joins && involves_stray && (lists_only_strays || is_unanswered_newcomer || !is_stray(to.id)) && to.up &&
+  // A node may send its FollowerInfo before it has handled the leader's introduction, and so before it knows the ensemble id.
+  const bool accepts_epoch = std::holds_alternative<zab::ack_epoch>(m.body) && from.zab->last_logged() == 0;
+  if ((joins || accepts_epoch) && involves_stray && to.up && (!is_stray(to.id) || may_join_stray(from, to)) &&
       from.zab->members().identity.id == to.zab->members().identity.id) {
     observer_of(to).on_other_machine(from.id, observer_of(from).view_of(from.id));
     at(from.id).lineage = to.lineage;

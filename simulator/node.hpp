@@ -78,6 +78,9 @@ struct node {
   std::string dying;              ///< it wants to stop, and why
   std::uint64_t boot = 0;         ///< counts starts
   std::map<node_id, std::deque<std::function<void()>>> parked;  ///< what came while it was paused, by link; 0: clients
+  std::int64_t started_ms = 0;                                  ///< on its monotonic clock
+  /// Since its start, it has received an introduction from the ensemble that counts while it had no data.
+  bool has_met_ensemble = false;
   bool damaged = false;  ///< rot or a lost commit hit its disk since it was last wiped, whether that was noticed or not
 
   // ---- its disk

@@ -3,12 +3,21 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
-#include <optional>
 #include <stdexcept>
 
+#include "cluster/status/ensemble_status.hpp"
 #include "tests/simulator/scripts/script.hpp"
 
 namespace troupe::sim {
+
+namespace {
+
+bool has_finding(const node& viewer, const std::function<bool(const status::finding&)>& matches) {
+  const auto now = viewer.up ? viewer.stats->status.get() : nullptr;
+  return now && std::ranges::any_of(now->findings, matches);
+}
+
+}  // namespace
 
 void script::expect(const std::string& what, const std::function<bool()>& condition) {
   announce("expected: " + what);
@@ -97,16 +106,21 @@ void script::expect_to_survive(const node_list& failing) {
   expect_znodes(running(), groups_[nodes_.lineage()].written);
 }
 
-status::finding script::expect_finding(node_id viewer, const std::string& id, const std::string& text) {
-  std::optional<status::finding> found;
-  expect(fmt::format("the status on node {} has the finding {} '{}'", viewer, id, text), [&] {
-    const auto now = at(viewer).up ? at(viewer).stats->status.get() : nullptr;
-    if (!now) return false;
-    for (const auto& one : now->findings)
-      if (one.id == id && one.summary.find(text) != std::string::npos) found = one;
-    return found.has_value();
-  });
-  return *found;
+void script::expect_finding(node_id viewer, const std::string& id, const std::string& text) {
+  const auto matches = [&](const status::finding& one) {
+    return one.id == id && one.summary.find(text) != std::string::npos;
+  };
+  expect(fmt::format("the status on node {} has the finding {} '{}'", viewer, id, text),
+         [&] { return has_finding(at(viewer), matches); });
+}
+
+void script::expect_remedy(node_id viewer, const std::string& id, const std::string& text) {
+  const auto has_text = [&](const status::remedy& one) { return one.command.find(text) != std::string::npos; };
+  const auto matches = [&](const status::finding& one) {
+    return one.id == id && std::ranges::any_of(one.remedies, has_text);
+  };
+  expect(fmt::format("the finding {} on node {} has a command with '{}'", id, viewer, text),
+         [&] { return has_finding(at(viewer), matches); });
 }
 
 void script::expect_no_warnings(const node_list& viewers) {

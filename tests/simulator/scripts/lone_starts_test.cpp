@@ -47,6 +47,40 @@ SCRIPT("an unused machine has grown by an empty one before the standalone node r
   expect_three_voters(s);
 }
 
+SCRIPT("a single node is reloaded after an unused machine has grown by an empty one", .voters = 1,
+       .members_from_file = true) {
+  start_with_data(s, 1);
+  s.list({1, 2, 3}, {1, 2, 3});
+  s.disconnect(1, {2, 3});
+  grow_unused_machine(s);
+  s.connect(1, {2, 3});
+  s.expect_log("ensemble id mismatch");
+  s.reload(1);
+  s.await_exit({2, 3});  // Both give up their data before node 1 has another voter.
+  s.start({2, 3});
+  expect_three_voters(s);
+}
+
+SCRIPT("the status names the resync for an unused machine that meets the single node only after that has grown",
+       .voters = 1, .members_from_file = true) {
+  start_with_data(s, 1);
+  s.list({1, 2, 3}, {1, 2, 3});
+  s.disconnect(1, {2, 3});
+  grow_unused_machine(s);
+  s.expect("node 2 votes", [&] { return s.at(2).zab->members().votes(2); });
+  s.reload(1);
+  s.connect(1, 3);
+  s.expect_in_sync({1, 3});
+  s.expect("node 3 votes", [&] { return s.at(1).zab->members().votes(3); });
+  s.connect(1, 2);
+  s.expect_no_service(2);
+  s.expect_remedy(2, "no-quorum", "/resync");
+  s.stop(2);
+  s.request_resync(2);
+  s.start(2);
+  expect_three_voters(s);
+}
+
 SCRIPT("a single node is reloaded after an empty machine has joined it and an unused machine has started", .voters = 1,
        .members_from_file = true) {
   start_with_data(s, 1);

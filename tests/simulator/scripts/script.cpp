@@ -152,6 +152,12 @@ void script::reload(const node_list& ids) {
   for (const auto id : ids) nodes_.reload(id);
 }
 
+void script::await_exit(const node_list& ids) {
+  for (const auto id : ids) at(id).in_service = false;
+  expect(fmt::format("nodes {} exit", ids.text()),
+         [&] { return std::ranges::none_of(ids, [&](node_id id) { return at(id).up; }); });
+}
+
 node_list script::running() {
   node_list ids;
   std::ranges::copy_if(nodes_.ids(), std::back_inserter(ids), [&](node_id id) { return at(id).in_service; });

@@ -14,7 +14,6 @@
 #include <string>
 #include <vector>
 
-#include "cluster/status/ensemble_status.hpp"
 #include "simulator/checks/status_check.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/server_log.hpp"
@@ -51,6 +50,8 @@ class script {
   /// Stops and starts one node after the other. Like an Ansible role, it does not wait for a quorum in between.
   void restart(const node_list&);
   void reload(const node_list&);
+  /// Waits until the nodes have stopped themselves. They are not started again.
+  void await_exit(const node_list&);
   void pass(std::int64_t ms);
   node_id leader() const { return nodes_.leader(); }
   node_list running();
@@ -122,7 +123,9 @@ class script {
   /// Kills the nodes `failing`. The other running nodes must accept a write, and keep the znodes that the script has written.
   void expect_to_survive(const node_list& failing);
   /// The status on `viewer` has this finding, with `text` in its summary.
-  status::finding expect_finding(node_id viewer, const std::string& id, const std::string& text = {});
+  void expect_finding(node_id viewer, const std::string& id, const std::string& text);
+  /// The same, with `text` in the command of one of its remedies.
+  void expect_remedy(node_id viewer, const std::string& id, const std::string& text);
   void expect_no_warnings(const node_list& viewers);
   void expect_log(const std::string& text);
   /// Whether the server log of any node has had this text.
