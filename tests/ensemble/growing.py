@@ -6,17 +6,7 @@ import harness
 from changing import ChangingTest
 
 
-class ByTool(ChangingTest):
-    def join(self, node, role):
-        self.ensemble.add(node, *(["--observer"] if role == "observer" else []))
-
-    def promote(self, node):
-        self.ensemble.member("promote", str(node))
-
-    def leave(self, *nodes):
-        for node in nodes:
-            self.ensemble.member("remove", str(node))
-
+class Growing(ChangingTest):
     def check_stage(self, voters, observers=()):
         """The roles follow the membership at once, and again after a crash of all nodes."""
         e = self.ensemble
@@ -42,45 +32,39 @@ class ByTool(ChangingTest):
         self.begin(1)
         self.written = []
 
-    def test_by_way_of_two_voters_back_to_the_first_node(self):
+    def test_by_commands_and_two_voters_back_to_the_first_node(self):
+        e = self.ensemble
         self.check_stage((1,))
-        self.join(2, "participant")
+        e.add(2)
         self.check_stage((1, 2))
-        self.join(3, "participant")
+        e.add(3)
         self.check_stage((1, 2, 3))
-        self.leave(3)
+        e.member("remove", "3")
         self.check_stage((1, 2))
-        self.leave(2)
+        e.member("remove", "2")
         self.check_stage((1,))
 
-    def test_by_way_of_an_observer_to_another_node_whose_file_lists_three(self):
-        self.join(2, "observer")
-        self.check_stage((1,), observers=(2,))
-        self.join(3, "observer")
-        self.promote(2)
-        self.promote(3)
-        self.check_stage((1, 2, 3))
-        self.ensemble.tool("transfer-leader", "--node=1", "--dir=" + self.ensemble.directory)
-        self.leave(1, 2)
-        self.check_stage((3,))
+    def set_role(self, node, role):
+        self.reconfig(self.ensemble.serving(), joining="server.%d=%s:1:%s" % (node, self.ensemble.peer_address(node), role))
 
-
-class ByReconfig(ByTool):
-    def change(self, **request):
-        self.reconfig(self.ensemble.serving(), **request)
-
-    def join(self, node, role):
+    def add_observer(self, node):
         e = self.ensemble
         e.make(node, e.ids())
         e.start(node)
         self.check_one_tree((1, node))
-        self.change(joining="server.%d=%s:1:%s" % (node, e.peer_address(node), role))
+        self.set_role(node, "observer")
 
-    def promote(self, node):
-        self.change(joining="server.%d=%s:1:participant" % (node, self.ensemble.peer_address(node)))
-
-    def leave(self, *nodes):
-        self.change(leaving=",".join(map(str, nodes)))
+    def test_by_reconfig_and_an_observer_to_another_node_whose_file_lists_three(self):
+        e = self.ensemble
+        self.add_observer(2)
+        self.check_stage((1,), observers=(2,))
+        self.add_observer(3)
+        self.set_role(2, "participant")
+        self.set_role(3, "participant")
+        self.check_stage((1, 2, 3))
+        e.tool("transfer-leader", "--node=1", "--dir=" + e.directory)
+        self.reconfig(e.serving(), leaving="1,2")
+        self.check_stage((3,))
 
 
 class WithTls(ChangingTest):

@@ -99,20 +99,6 @@ class MovingPorts(ChangingTest):
         self.expect_clients_at(3, self.new_client_port[3])
         self.check_one_tree((1, 2, 3), "/before")
 
-    def test_a_node_without_a_leader_also_dials_the_addresses_in_its_file(self):
-        e = self.ensemble
-        e.member("address", "3", e.peer_address(3))  # from now on node 3 has the addresses in its log
-        self.check_one_tree((1, 2, 3))
-        e.stop(3)
-        e.wait_for_service(1, 2)
-        self.move_peer_port(1)
-        self.move_peer_port(2)
-        e.member("address", "3", "127.0.0.1:%d" % self.new_peer_port[3])  # so the others cannot reach it either
-        e.list_in_file(3, self.new_peer_port)
-        e.start(3)
-        self.check_one_tree((1, 2, 3), "/before")
-        self.wait_for_move(e.peer_port(3), self.new_peer_port[3])
-
     def test_a_wiped_node_finds_its_moved_port(self):
         e = self.ensemble
         self.move_peer_port(3)

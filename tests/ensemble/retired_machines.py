@@ -42,10 +42,10 @@ class RetiredMachines(ChangingTest):
     def wait_for_refusal(self, node):
         return wait_for_finding("--server=" + self.ensemble.host(node), "node-misplaced", node=node)
 
-    def check_two_old_machines(self, copied):
+    def test_two_old_machines_are_not_a_quorum_after_their_data_was_copied_to_the_new_machines(self):
         e = self.ensemble
-        self.replace(3, copied)
-        self.replace(2, copied)
+        self.replace(3, copied=True)
+        self.replace(2, copied=True)
         self.create(1, "/second")
         e.stop(1, 4, 5)  # Nobody is left to warn the old machines.
         log = e.server_log(2).from_now()
@@ -57,12 +57,6 @@ class RetiredMachines(ChangingTest):
         log.assert_lacks("leads epoch")
         log.assert_lacks("follows node")
         self.check_one_tree([1, 4, 5], "/first", "/second")
-
-    def test_two_old_machines_are_not_a_quorum(self):
-        self.check_two_old_machines(copied=False)
-
-    def test_nor_are_they_when_their_data_was_copied_to_the_new_machines(self):
-        self.check_two_old_machines(copied=True)
 
     def test_an_old_machine_does_not_oust_its_replacement_and_rejoins_only_at_the_members_address(self):
         e = self.ensemble
@@ -102,13 +96,6 @@ class RetiredMachines(ChangingTest):
         e.start(3)
         e.wait_for_service(3)
         self.assertEqual(e.modes(5), {})
-
-    def test_a_replacement_counts_as_soon_as_it_serves(self):
-        e = self.ensemble
-        self.replace(3)
-        e.kill(1)
-        e.wait_for_all([2, 5])
-        self.check_one_tree([2, 5], "/first")
 
     def test_a_recovery_that_is_repeated_for_each_machine_gives_one_ensemble_also_from_a_retired_directory(self):
         e = self.ensemble

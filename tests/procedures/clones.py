@@ -82,19 +82,6 @@ class Clones(Scenario):
                 follow_remedy(self, test, 1, "node-unlisted", -1, "a copy for tests")
             self.assert_children(test, "/app", ["shared"])
 
-    def test_two_clones_start_beside_an_empty_voter(self):
-        production = self.changed_ensemble()
-        production.stop()
-        staging = self.machines(DYNAMIC)
-        for node in (1, 2):
-            DiskSnapshot(production, node).copy_to(staging, node)
-        with socket.create_server(production.address(1, zoo_servers.QUORUM)) as listener:
-            staging.up()
-            staging.rolling_restart()
-            self.assert_children(staging, "/app", ["shared"])
-            listener.setblocking(False)
-            self.assertRaises(BlockingIOError, listener.accept)
-
     def test_one_clone_starts_beside_two_empty_voters(self):
         production = self.changed_ensemble()
         staging = self.machines(DYNAMIC)

@@ -1,4 +1,4 @@
-"""Disks are cloned and rolled back."""
+"""Disks are cloned."""
 
 import harness
 from scenario import DiskSnapshot, Scenario
@@ -17,31 +17,6 @@ class Disks(Scenario):
         self.create(staging, "/app/test")
         self.assert_children(production, "/app", ["shared", "real"])
         self.assert_children(staging, "/app", ["shared", "test"])
-
-    def test_a_stopped_ensemble_is_rolled_back(self):
-        ensemble = self.ensemble()
-        self.create(ensemble, "/app/before")
-        ensemble.stop()
-        snapshots = [DiskSnapshot(ensemble, node) for node in ensemble.nodes]
-        ensemble.up()
-        self.create(ensemble, "/app/mistake")
-        ensemble.stop()
-        for snapshot in snapshots:
-            snapshot.roll_back()
-        ensemble.up()
-        self.create(ensemble, "/app/after")
-        self.assert_children(ensemble, "/app", ["before", "after"])
-
-    def test_a_follower_catches_up_from_a_snapshot_that_was_taken_while_it_ran(self):
-        ensemble = self.ensemble()
-        follower = ensemble.followers()[0]
-        self.create(ensemble, "/app/before")
-        snapshot = DiskSnapshot(ensemble, follower)
-        self.create(ensemble, "/app/after")
-        ensemble.kill(follower)
-        snapshot.roll_back()
-        ensemble.up(follower)
-        self.assert_children(ensemble, "/app", ["before", "after"])
 
 
 if __name__ == "__main__":

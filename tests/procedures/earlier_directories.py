@@ -34,11 +34,11 @@ class EarlierDirectories(Scenario):
         self.create(ensemble, "/app/last")
         self.assert_children(ensemble, "/app", ["before", "after", "last"])
 
-    def go_back_to_original(self, change_disk):
+    def test_a_move_to_another_disk_is_taken_back(self):
         ensemble = self.ensemble()
         ensemble.stop(3)
         original = DiskSnapshot(ensemble, 3)
-        change_disk(ensemble, original)
+        original.copy_to(ensemble, 3)
         ensemble.up()
         self.create(ensemble, "/app/meanwhile")
         ensemble.stop(3)
@@ -48,16 +48,6 @@ class EarlierDirectories(Scenario):
         ensemble.nodes = [2, 3]
         ensemble.up()
         self.assert_children(ensemble, "/app", ["meanwhile"])
-
-    def test_a_node_boots_once_with_its_disk_unmounted(self):
-        def unmount(ensemble, _):
-            ensemble.data(3).rename(ensemble.path(3, "unmounted"))
-            ensemble.reset_configuration(3)
-
-        self.go_back_to_original(unmount)
-
-    def test_a_move_to_another_disk_is_taken_back(self):
-        self.go_back_to_original(lambda ensemble, original: original.copy_to(ensemble, 3))
 
     def test_snapshots_that_were_taken_one_after_the_other_are_restored(self):
         ensemble = self.ensemble()

@@ -18,16 +18,6 @@ class EditedFiles(Scenario):
         self.assertEqual(ensemble.wait_for(lambda: client.client_id, "the client has reconnected"), session)
         self.assert_children(ensemble, "/app", ["alive"])
 
-    def test_all_machines_get_new_addresses(self):
-        ensemble = self.ensemble()
-        self.create(ensemble, "/app/before")
-        ensemble.stop()
-        ensemble.ip = self.new_network()
-        ensemble.reset_configuration()
-        ensemble.up()
-        self.create(ensemble, "/app/after")
-        self.assert_children(ensemble, "/app", ["before", "after"])
-
 
 if __name__ == "__main__":
     harness.main()

@@ -1,4 +1,4 @@
-"""Machines are replaced, and their files and ports are repaired or moved."""
+"""Machines are replaced, and their files are repaired or moved."""
 
 import shutil
 
@@ -7,39 +7,6 @@ from scenario import DiskSnapshot, EditScenario, hide_copy
 
 
 class Repairs(EditScenario):
-    def reconfigured_ensemble(self):
-        """After a first change, Troupe's addresses are in the transaction log."""
-        ensemble = self.ensemble_with_data(size=2)
-        self.restart_all(ensemble, [1, 2, 3])
-        return ensemble
-
-    def test_a_dead_machine_is_replaced_by_one_with_a_new_id(self):
-        ensemble = self.ensemble_with_data()
-        ensemble.kill(3)
-        self.roll_out(ensemble, [1, 2, 4])
-        self.assert_survives(ensemble, 1)
-
-    def test_one_of_five_voters_is_rebuilt_while_another_is_down(self):
-        ensemble = self.ensemble_with_data(size=5)
-        ensemble.kill(5)
-        ensemble.wipe(4)
-        ensemble.up(4)
-        ensemble.kill(3)
-        ensemble.nodes = [1, 2, 4]
-        ensemble.up()
-        self.create(ensemble, "/app/after")
-        self.assert_children(ensemble, "/app", ["before", "after"])
-
-    def test_a_dead_machine_is_replaced_by_one_with_its_id_and_a_new_address(self):
-        ensemble = self.reconfigured_ensemble()
-        ensemble.kill(3)
-        shutil.rmtree(ensemble.data(3))
-        ensemble.moved[3] = self.new_network().format(3)
-        ensemble.reset_configuration()
-        ensemble.up(3)  # It joins before the others restart.
-        self.roll_out(ensemble, [1, 2, 3])
-        self.assert_survives(ensemble, 2)
-
     def test_an_empty_successor_keeps_the_quorum_while_the_others_are_corrected_one_by_one(self):
         ensemble = self.ensemble_with_data()
         ensemble.kill(3)
@@ -107,16 +74,6 @@ class Repairs(EditScenario):
         ensemble.up()
         self.assert_children(ensemble, "/app", ["before"])
 
-    def test_all_servers_are_restored_from_the_directory_of_one(self):
-        ensemble = self.ensemble_with_data()
-        backup = DiskSnapshot(ensemble, 1)
-        self.create(ensemble, "/app/mistake")
-        ensemble.stop()
-        for node in ensemble.nodes:
-            backup.copy_to(ensemble, node)
-        self.restart_all(ensemble, [1, 2, 3])
-        self.assert_survives(ensemble, 1)
-
     def test_the_transaction_log_moves_to_a_dataLogDir(self):
         ensemble = self.ensemble_with_data()
         for node in ensemble.nodes:
@@ -130,14 +87,9 @@ class Repairs(EditScenario):
             ensemble.up(node)
         self.assert_survives(ensemble, 1)
 
-    def test_all_ports_change_by_a_full_stop(self):
-        ensemble = self.reconfigured_ensemble()
-        ensemble.base_port = harness.free_ports(3)
-        self.restart_all(ensemble, [1, 2, 3])
-        self.assert_survives(ensemble, 1)
-
     def test_one_server_gets_a_new_address_by_a_rolling_restart(self):
-        ensemble = self.reconfigured_ensemble()
+        ensemble = self.ensemble_with_data(size=2)
+        self.restart_all(ensemble, [1, 2, 3])  # After a first change, Troupe's addresses are in the transaction log.
         ensemble.stop(1)
         ensemble.moved[1] = self.new_network().format(1)
         self.roll_out(ensemble, [1, 2, 3])

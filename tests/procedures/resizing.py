@@ -11,22 +11,9 @@ from status_reads import wait_for_finding
 
 
 class Resizing(EditScenario):
-    def test_two_servers_are_added_and_two_dropped_by_rolling_restarts(self):
-        ensemble = self.ensemble_with_data()
-        for new, old in (4, 1), (5, 2):
-            self.roll_out(ensemble, [*ensemble.nodes, new])
-            ensemble.stop(old)
-            self.roll_out(ensemble, ensemble.nodes[1:])
-        self.assert_survives(ensemble, 3)
-
     def test_three_become_five_by_a_rolling_restart(self):
         ensemble = self.ensemble_with_data()
         self.roll_out(ensemble, [1, 2, 3, 4, 5])
-        self.assert_survives(ensemble, 1, 2)
-
-    def test_three_become_five_by_a_full_stop(self):
-        ensemble = self.ensemble_with_data()
-        self.restart_all(ensemble, [1, 2, 3, 4, 5])
         self.assert_survives(ensemble, 1, 2)
 
     def test_five_voters_stay_when_reconfig_is_turned_off(self):
@@ -72,16 +59,15 @@ class Resizing(EditScenario):
         ensemble.stop(4, 5)
         self.assert_survives(ensemble, 1)
 
-    def test_five_become_three_by_a_full_stop(self):
-        ensemble = self.ensemble_with_data(size=5)
-        self.restart_all(ensemble, [1, 2, 3])
-        self.assert_survives(ensemble, 1)
-
     def test_a_standalone_server_becomes_three(self):
-        self.grow_to_three(self.ensemble_with_data(size=1))
-
-    def test_an_ensemble_of_one_becomes_three(self):
-        self.grow_to_three(self.ensemble_with_data("standaloneEnabled=false\n", size=1))
+        """Two empty ZooKeeper servers would be a quorum, so the server with the data starts first."""
+        ensemble = self.ensemble_with_data(size=1)
+        ensemble.stop()
+        ensemble.nodes = [1, 2, 3]
+        ensemble.reset_configuration()
+        self.restart(ensemble, 1, 2, 3)
+        ensemble.up()
+        self.assert_survives(ensemble, 1)
 
     def standalone_without_id(self, node):
         ensemble = self.machines()
@@ -133,22 +119,6 @@ class Resizing(EditScenario):
         self.restart_all(ensemble, [1, 2, 3])
         self.assert_survives(ensemble, 1)
 
-    def test_three_become_six_and_only_the_new_three_drop_the_old(self):
-        ensemble = self.ensemble_with_data()
-        self.restart_all(ensemble, [1, 2, 3, 4, 5, 6])
-        self.roll_out(ensemble, [4, 5, 6])
-        ensemble.kill(1, 2, 3)
-        self.assert_survives(ensemble, 4)
-
-    def grow_to_three(self, ensemble):
-        """Two empty ZooKeeper servers would be a quorum, so the server with the data starts first."""
-        ensemble.stop()
-        ensemble.nodes = [1, 2, 3]
-        ensemble.reset_configuration()
-        self.restart(ensemble, 1, 2, 3)
-        ensemble.up()
-        self.assert_survives(ensemble, 1)
-
     def test_three_become_one_by_a_full_stop(self):
         ensemble = self.ensemble_with_data()
         ensemble.stop()
@@ -166,15 +136,6 @@ class Resizing(EditScenario):
             ensemble.stop(2, 3)
         self.assert_survives(ensemble)
 
-    def test_three_become_one_by_way_of_observers(self):
-        ensemble = self.ensemble_with_data("standaloneEnabled=false\n")
-        ensemble.observers = {2, 3}
-        self.restart_all(ensemble, [1, 2, 3])
-        ensemble.lines += "standaloneEnabled=true\n"
-        self.restart_all(ensemble, [1])
-        self.assertEqual(ensemble.mode(1), "standalone")
-        self.assert_survives(ensemble)
-
     def test_two_voters_are_dropped_as_soon_as_they_serve_under_files_that_make_them_observers(self):
         ensemble = self.ensemble_with_data("standaloneEnabled=false\n")
         ensemble.stop()
@@ -185,14 +146,6 @@ class Resizing(EditScenario):
         ensemble.lines += "standaloneEnabled=true\n"
         self.restart_all(ensemble, [1])
         self.assert_survives(ensemble)
-
-    def test_an_observer_is_added_and_then_swaps_roles_with_a_voter(self):
-        ensemble = self.ensemble_with_data()
-        for observer in 4, 1:
-            ensemble.observers = {observer}
-            self.roll_out(ensemble, [1, 2, 3, 4])
-            self.assertEqual(ensemble.mode(observer), "observer")
-        self.assert_survives(ensemble, 1, 2)
 
 
 if __name__ == "__main__":

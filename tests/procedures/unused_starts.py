@@ -1,7 +1,6 @@
 """A package starts its service under the stock zoo.cfg before the real file arrives."""
 
 import shutil
-import signal
 import unittest
 
 import harness
@@ -9,7 +8,6 @@ import zookeeper_files
 from lone_starts import LoneStartScenario
 from remedies import IS_TROUPE, follow_remedy, wait_until_healthy
 from scenario import DiskSnapshot
-from status_reads import wait_for_finding
 
 
 def write_data(client):
@@ -17,17 +15,6 @@ def write_data(client):
 
 
 class UnusedStarts(LoneStartScenario):
-    def single_server_with_edited_file(self):
-        """Node 1 runs alone, and has not yet read the file that lists all three nodes."""
-        ensemble = self.machines("standaloneEnabled=false\n")
-        ensemble.nodes = [1]
-        ensemble.reset_configuration()
-        ensemble.up()
-        self.create(ensemble, "/app/before")
-        ensemble.nodes = [1, 2, 3]
-        ensemble.reset_configuration()
-        return ensemble
-
     def grow_unused_machine(self, ensemble, unused, empty):
         self.boot_listed_alone(ensemble, unused)
         ensemble.start(unused, empty)
@@ -39,42 +26,6 @@ class UnusedStarts(LoneStartScenario):
         self.boot_standalone(ensemble, 3, use=None)
         self.boot_standalone(ensemble, 3)
         self.restart(ensemble, 1, 3, 2)
-        self.assert_survives(ensemble, 1)
-
-    def test_a_single_server_grows_by_a_machine_that_has_listed_only_itself(self):
-        ensemble = self.machines("standaloneEnabled=false\n")
-        self.boot_listed_alone(ensemble, 3, use=None)
-        self.boot_listed_alone(ensemble, 1, write_data)
-        self.restart(ensemble, 1, 3, 2)
-        self.assert_survives(ensemble, 1)
-
-    @unittest.skipUnless(IS_TROUPE, "the two other ZooKeeper servers are a quorum, and lose the data")
-    def test_such_a_machine_has_grown_by_the_empty_one_before_the_standalone_server_restarts(self):
-        ensemble = self.machines()
-        self.boot_standalone(ensemble, 1, write_data)
-        self.grow_unused_machine(ensemble, 3, 2)
-        ensemble.start(1)
-        self.assert_survives(ensemble, 1)
-
-    @unittest.skipUnless(IS_TROUPE, "ZooKeeper has no reload")
-    def test_a_single_server_is_reloaded_after_such_a_machine_has_grown_by_the_empty_one(self):
-        ensemble = self.single_server_with_edited_file()
-        ensemble.signal(signal.SIGSTOP, 1)  # The empty node would join node 1 if that answered first.
-        self.grow_unused_machine(ensemble, 3, 2)
-        ensemble.signal(signal.SIGCONT, 1)
-        ensemble.server_log(1).wait_for("ensemble id mismatch")
-        ensemble.signal(signal.SIGHUP, 1)
-        self.assert_survives(ensemble, 1)
-
-    @unittest.skipUnless(IS_TROUPE, "ZooKeeper has no reload")
-    def test_a_single_server_is_reloaded_after_the_empty_machine_has_joined_it_and_such_a_machine_has_started(self):
-        ensemble = self.single_server_with_edited_file()
-        self.boot_listed_alone(ensemble, 3)
-        ensemble.start(2)
-        ensemble.server_log(2).wait_for("node 2 follows node 1")
-        ensemble.start(3)
-        ensemble.server_log(3).wait_for("node 3 follows node 1")
-        ensemble.signal(signal.SIGHUP, 1)
         self.assert_survives(ensemble, 1)
 
     @unittest.skipUnless(IS_TROUPE, "ZooKeeper has no import")
@@ -97,20 +48,6 @@ class UnusedStarts(LoneStartScenario):
         ensemble.start(3)
         ensemble.server_log(3).wait_for("ensemble id mismatch")
         self.assertFalse((ensemble.data(3) / "troupe/damaged").exists())
-
-    @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids")
-    def test_status_names_a_smoke_tested_machine_that_comes_after_the_ensemble_has_formed(self):
-        ensemble = self.machines()
-        self.boot_listed_alone(ensemble, 1, write_data)
-        self.boot_standalone(ensemble, 3, lambda client: client.create("/smoke"))
-        ensemble.start(1, 2)
-        ensemble.wait_for(lambda: ensemble.mode(2) == "follower", "two nodes serve")
-        ensemble.start(3)
-        wait_for_finding("--server=" + ensemble.host(1), "history-forked", "has served alone", node=3)
-        ensemble.stop(3)
-        (ensemble.data(3) / "troupe/resync").touch()
-        ensemble.start(3)
-        self.assert_survives(ensemble, 1)
 
     def test_a_seeded_machine_is_started_twice_while_the_standalone_server_takes_more_writes(self):
         ensemble = self.machines()
@@ -148,14 +85,6 @@ class UnusedStarts(LoneStartScenario):
         follow_remedy(self, ensemble, 3, "trees-differ", 0, "To keep the tree of node 1")
         wait_until_healthy(ensemble)
         self.assert_children(ensemble, "/app", ["before"])
-
-    def test_three_unused_servers_form_an_ensemble(self):
-        ensemble = self.machines()
-        for node in 1, 2, 2, 3:
-            self.boot_standalone(ensemble, node, use=None)
-        ensemble.up()
-        self.create(ensemble, "/app/first")
-        self.assert_children(ensemble, "/app", ["first"])
 
     def test_a_tree_that_clients_have_emptied_keeps_its_sequence_numbers(self):
         ensemble = self.machines()

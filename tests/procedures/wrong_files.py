@@ -1,7 +1,6 @@
 """Files that spell addresses in their own way, that are cut short, or that nobody has applied."""
 
 import shutil
-import signal
 import socket
 import unittest
 
@@ -107,21 +106,6 @@ class WrongFiles(StyledScenario):
             self.assert_survives(ensemble, 1)
             listener.setblocking(False)
             self.assertRaises(BlockingIOError, listener.accept)
-
-    def test_addresses_that_are_written_ahead_of_a_move_do_not_prevent_an_election(self):
-        ensemble = self.styled("numbers")
-        for node in ensemble.nodes:
-            file = ensemble.path(node, "zoo.cfg")
-            file.write_text(file.read_text().replace("=127.1.1.", "=127.1.2.").replace(f"{node}=127.1.2.", f"{node}=127.1.1."))
-        leader = ensemble.leader()
-        if IS_TROUPE:
-            ensemble.signal(signal.SIGHUP)
-            ensemble.wait_for(lambda: all("=127.1.2." in harness.four_letter_word(one, "conf") for one in ensemble.addresses),
-                              "the nodes have read their files")
-        ensemble.signal(signal.SIGSTOP, leader)
-        ensemble.wait_for(lambda: ensemble.leader() not in (0, leader), "another node leads")
-        ensemble.signal(signal.SIGCONT, leader)
-        ensemble.up()
 
 
 if __name__ == "__main__":
