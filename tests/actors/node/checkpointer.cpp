@@ -3,12 +3,16 @@
 #include <capnp/message.h>
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <caf/actor_system_config.hpp>
+#include <fstream>
 
+#include "actors/node/checkpoint_request_watch.hpp"
 #include "persistence/checkpoint/lmdb_state.hpp"
 #include "simulator/disk/disk.hpp"
 #include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
+#include "tests/persistence/fixture.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -34,13 +38,19 @@ tree::state_delta delta(zxid_t zxid, std::uint64_t sessions) {
 constexpr zxid_t former = make_zxid(1, 10), ours = make_zxid(1, 20), of_leader = make_zxid(2, 30),
                  later = make_zxid(2, 40);
 
+struct requesting_backup : no_files {
+  bool take_checkpoint_request() override { return has_request.exchange(false); }
+  std::atomic<bool> has_request = false;
+};
+
 /// The test stands for all other actors. Another state store gives the leader's checkpoint, in several chunks.
 struct checkpointer_fixture {
   checkpointer_fixture() {
     const checkpointer_settings settings{.chunk_bytes = 1, .scrub_bytes = 0};  // an entry a chunk
     auto state = std::make_unique<memory_state>();
     state->write(delta(former, 2));
-    checkpoint = spawn_for<checkpointer>({test, test, test, test}, system, settings, env, stats, std::move(state));
+    checkpoint =
+        spawn_for<checkpointer>({test, test, test, test}, system, settings, env, files, stats, std::move(state));
     memory_state leader;
     leader.write(delta(of_leader, 9));
     do chunks.push_back(leader.read_chunk(static_cast<std::uint32_t>(chunks.size()), 1));
@@ -94,6 +104,7 @@ struct checkpointer_fixture {
   void role(commit::role r) { tell(msg::role{{r, 2, 1}}); }
 
   stopped_clocks env;
+  requesting_backup files;
   node_stats stats;
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
@@ -196,7 +207,7 @@ TEST_CASE("spooled parts are written before the last part, unless an install rep
     change.initCreate().setParentCreates(i);
     db.apply(ours - 5 + i, txn.asReader(), ignored);
   }
-  auto spool = std::make_unique<persistence::checkpoint_spool>(f.env.scratch_file(), 1, UINT64_MAX);
+  auto spool = std::make_unique<persistence::checkpoint_spool>(f.files.open_scratch_file(), 1, UINT64_MAX);
   std::optional<tree::state_changes> last_part;
   while (!last_part) last_part = spool->fill(db);
   f.install(0);
@@ -238,8 +249,8 @@ TEST_CASE("a checkpoint of a few large values that does not fit waits, until del
   auto state = std::make_unique<persistence::lmdb_state>("node/state", 1 << 20, device.medium());
   device.resize(device.used_bytes() + 300'000);
   const checkpointer_settings settings{.chunk_bytes = 1, .scrub_bytes = 0, .memory_bytes = 1 << 30};
-  const auto full =
-      spawn_for<checkpointer>({f.test, f.test, f.test, f.test}, f.system, settings, f.env, f.stats, std::move(state));
+  const auto full = spawn_for<checkpointer>({f.test, f.test, f.test, f.test}, f.system, settings, f.env, f.files,
+                                            f.stats, std::move(state));
   const auto set_rows = [&](zxid_t zxid, std::uint64_t rows, const std::string& value) {
     tree::state_delta changes{zxid, {}};
     for (std::uint64_t key = 1; key <= rows; ++key) changes.entries.push_back({tree::table::nodes, key, value});
@@ -281,6 +292,21 @@ TEST_CASE("what an install holds that was given up is released when the node ser
   bool refused = false;  // it is not the next one any more
   f.self->receive(unbox([&](boxed<msg::installed>&) {}, [&](boxed<msg::fatal>&) { refused = true; }));
   CHECK(refused);
+}
+
+TEST_CASE("the request of a backup reaches the commit actor without a tick") {
+  checkpointer_fixture f;
+  const persistence::scratch data;
+  const auto request = persistence::checkpoint_request_file(data.path);
+  std::filesystem::create_directory(request.parent_path());
+  io::io_thread loop(f.system);
+  checkpoint_request_watch watch(loop, data.path, checkpointer_inbox(f.checkpoint));
+  f.files.has_request = true;
+  REQUIRE(std::ofstream(request).good());
+  loop.turn();
+  f.stands();  // The checkpointer answers this after the request.
+  REQUIRE_FALSE(f.files.has_request);
+  f.self->receive(unbox([](boxed<msg::checkpoint_wanted>& m) { CHECK(m->is_wanted); }));
 }
 
 }  // namespace
