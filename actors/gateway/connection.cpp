@@ -30,7 +30,13 @@ std::int64_t connection::send_some() {
     msghdr message{};
     message.msg_iov = vectors.data();
     message.msg_iovlen = count;
-    gone = secured ? secured->write(vectors.data(), count) : ::sendmsg(fd.get(), &message, MSG_NOSIGNAL);
+    if (!secured) {
+      gone = ::sendmsg(fd.get(), &message, MSG_NOSIGNAL);
+    } else if (opened && !translator) {
+      gone = secured->write_frames(vectors.data(), count);
+    } else {  // The frames of the actor port, or the text that answers a four-letter word.
+      gone = secured->write(vectors.data(), count);
+    }
   }
   const auto bytes = static_cast<std::size_t>(gone > 0 ? gone : 0);
   out.consume(bytes);

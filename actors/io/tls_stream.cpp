@@ -14,13 +14,18 @@
 #include <cerrno>
 #include <cstring>
 #include <stdexcept>
+#include <utility>
+
+#include "actors/io/frame_records.hpp"
 
 namespace troupe::io {
 namespace {
 
-constexpr std::size_t record_bytes = 16 << 10;  ///< TLS encrypts no more at a time
 /// More than OpenSSL takes from a socket at once.
-constexpr std::size_t read_ahead_bytes = 2 * record_bytes;
+constexpr std::size_t read_ahead_bytes = 2 * max_record_bytes;
+
+/// Holds the plaintext of a record that is gathered from several parts.
+thread_local std::array<char, max_record_bytes> gathered;
 
 /// OpenSSL judges a call by what stands in the thread's list. To look at it is cheaper than to clear it.
 void forget_complaints() {
@@ -106,10 +111,14 @@ struct tls_stream::socket_calls {
 
   static int write(BIO* b, const char* data, int size) {
     BIO_clear_retry_flags(b);
-    const auto n = ::send(stream_of(b).fd_, data, static_cast<std::size_t>(size), MSG_NOSIGNAL);
-    stream_of(b).last_error_ = n < 0 ? errno : 0;
+    auto& s = stream_of(b);
+    // A read can make OpenSSL write too, for example an alert. That record must not overtake a batch that is partly sent.
+    if (auto* buffer = s.unsent_.empty() ? s.collected_ : &s.unsent_) {
+      buffer->append(data, static_cast<std::size_t>(size));
+      return size;
+    }
+    const auto n = s.send(data, static_cast<std::size_t>(size));
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) BIO_set_retry_write(b);
-    if (n > 0) stream_of(b).sent_ += static_cast<std::uint64_t>(n);
     return static_cast<int>(n);
   }
 
@@ -226,13 +235,12 @@ std::int64_t tls_stream::read(char* to, std::size_t size) {
 /// One record. If it does not go at once, OpenSSL wants the same bytes again, with others behind them or not: so they are gathered in the
 /// same way each time.
 std::int64_t tls_stream::write(const iovec* parts, std::size_t count) {
-  thread_local std::array<char, record_bytes> gathered;
   const auto* data = static_cast<const char*>(parts[0].iov_base);
   auto size = parts[0].iov_len;
-  if (size < record_bytes && count > 1) {
+  if (size < max_record_bytes && count > 1) {
     size = 0;
-    for (std::size_t i = 0; i < count && size < record_bytes; ++i) {
-      const auto piece = std::min(parts[i].iov_len, record_bytes - size);
+    for (std::size_t i = 0; i < count && size < max_record_bytes; ++i) {
+      const auto piece = std::min(parts[i].iov_len, max_record_bytes - size);
       std::memcpy(gathered.data() + size, parts[i].iov_base, piece);
       size += piece;
     }
@@ -253,6 +261,57 @@ std::int64_t tls_stream::write(const iovec* parts, std::size_t count) {
     trouble_ = why_no_handshake(ssl_.get());
   errno = EPROTO;
   return -1;
+}
+
+std::int64_t tls_stream::send(const char* data, std::size_t size) {
+  const auto n = ::send(fd_, data, size, MSG_NOSIGNAL);
+  last_error_ = n < 0 ? errno : 0;
+  if (n > 0) sent_ += static_cast<std::uint64_t>(n);
+  return n;
+}
+
+/// A batch counts as written only when the socket has all of it. Until then the caller keeps the plaintext, and so it keeps waiting for
+/// the socket and counting those bytes against its limits.
+std::int64_t tls_stream::write_frames(const iovec* parts, std::size_t count) {
+  thread_local std::string new_batch;
+  new_batch.clear();
+  if (unsent_.empty() && !encrypt_frames(parts, count, new_batch)) return -1;
+  const std::string_view ciphertext = unsent_.empty() ? new_batch : unsent_;
+  const auto accepted = static_cast<std::size_t>(std::max<std::int64_t>(send(ciphertext.data(), ciphertext.size()), 0));
+  if (accepted != 0 || unsent_.empty())
+    std::string(ciphertext.substr(accepted)).swap(unsent_);  // An assignment would keep the capacity.
+  if (unsent_.empty()) return static_cast<std::int64_t>(std::exchange(batch_bytes_, 0));
+  errno = last_error_ != 0 ? last_error_ : EAGAIN;
+  return -1;
+}
+
+/// A batch ends with the record that brings it to the size of a full record. That limits `unsent_` to about two full records.
+bool tls_stream::encrypt_frames(const iovec* parts, std::size_t count, std::string& ciphertext) {
+  frame_records records({parts, count}, frame_left_);
+  const auto has_next = [&] { return !records.empty() && batch_bytes_ < max_record_bytes; };
+  // In this mode OpenSSL would allocate and free its buffer for each record. Once for each batch is enough.
+  const auto release_mode = SSL_get_mode(ssl_.get()) & SSL_MODE_RELEASE_BUFFERS;
+  SSL_clear_mode(ssl_.get(), release_mode);
+  forget_complaints();
+  collected_ = &ciphertext;
+  int result = 1;
+  while (result == 1 && has_next()) {
+    auto record = records.next(gathered);
+    batch_bytes_ += record.size();
+    if (!has_next()) SSL_set_mode(ssl_.get(), release_mode);
+    // A client can negotiate smaller records, and then OpenSSL takes only a part.
+    while (result == 1 && !record.empty()) {
+      std::size_t written = 0;
+      result = SSL_write_ex(ssl_.get(), record.data(), record.size(), &written);
+      record.remove_prefix(written);
+    }
+  }
+  collected_ = nullptr;
+  frame_left_ = records.frame_left();
+  if (result == 1) return true;
+  trouble_ = last_tls_complaint();
+  errno = EPROTO;
+  return false;
 }
 
 void tls_stream::say_goodbye() {

@@ -44,6 +44,10 @@ class tls_stream {
   std::int64_t read(char* to, std::size_t size);
   /// As ::writev.
   std::int64_t write(const iovec* parts, std::size_t count);
+  /// As `write`, for a stream of ZooKeeper's frames: each frame ends a record, and one system call sends a batch of records.
+  /// kazoo and ZooKeeper's C client read one frame and then wait for the socket, so they would miss a second frame in the same record.
+  /// After EAGAIN, the next call must begin with the same bytes. A stream uses either this or `write`.
+  std::int64_t write_frames(const iovec* parts, std::size_t count);
   /// The last `read` has left something that no event of the socket will tell of.
   bool has_more() const { return has_more_; }
   /// Tells the other end that nothing was cut off, if the socket takes it at once.
@@ -64,6 +68,9 @@ class tls_stream {
  private:
   struct socket_calls;  ///< what OpenSSL calls
   std::int64_t failed(int result);
+  std::int64_t send(const char* data, std::size_t size);
+  /// Appends a batch of records to `ciphertext`, and sets `batch_bytes_`. Returns false and sets errno if OpenSSL fails.
+  bool encrypt_frames(const iovec* parts, std::size_t count, std::string& ciphertext);
 
   const int fd_;
   const std::unique_ptr<SSL, void (*)(SSL*)> ssl_;
@@ -73,6 +80,12 @@ class tls_stream {
   bool has_more_ = false;
   bool spares_socket_ = false;  ///< OpenSSL is told that it is empty
   std::string trouble_;
+
+  // The state of `write_frames`.
+  std::string* collected_ = nullptr;  ///< while it is set, OpenSSL's output goes there instead of to the socket
+  std::string unsent_;                ///< the ciphertext of the current batch that the socket has not accepted yet
+  std::size_t batch_bytes_ = 0;       ///< the size of the current batch as plaintext
+  std::size_t frame_left_ = 0;        ///< the bytes of the last frame that are not encrypted yet
 };
 
 }  // namespace troupe::io

@@ -1,14 +1,10 @@
 /// Who may take up a session of TLS, and where. Two ends speak by a socketpair; files are certificates that end in seconds.
 
 #include <doctest/doctest.h>
-#include <openssl/evp.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 #include <sys/socket.h>
 
 #include <chrono>
-#include <cstdio>
 #include <ctime>
 #include <filesystem>
 #include <memory>
@@ -20,60 +16,16 @@
 #include "actors/tls/certificates.hpp"
 #include "actors/tls/distinguished_name.hpp"
 #include "base/unique_fd.hpp"
+#include "tests/actors/certificate_files.hpp"
 
 using namespace troupe;
 using io::tls_stream;
+using testing::authority;
 using tls::demand;
 
 namespace {
 
 constexpr long long_s = 3600;
-
-struct authority {
-  std::shared_ptr<EVP_PKEY> key;
-  std::shared_ptr<X509> own;
-};
-
-class files {
- public:
-  files() {
-    std::string name = (std::filesystem::temp_directory_path() / "tickets-XXXXXX").string();
-    REQUIRE(::mkdtemp(name.data()) != nullptr);
-    folder_ = name;
-  }
-  ~files() { std::filesystem::remove_all(folder_); }
-  files(const files&) = delete;
-  files& operator=(const files&) = delete;
-
-  std::filesystem::path of(const std::string& name) const { return folder_ / (name + ".pem"); }
-
-  /// A certificate with its key. `by`: none, it is an authority.
-  authority make(const std::string& name, long valid_s, const authority* by = nullptr) const {
-    authority made{{EVP_EC_gen("P-256"), EVP_PKEY_free}, {X509_new(), X509_free}};
-    auto* own = made.own.get();
-    X509_set_version(own, X509_VERSION_3);
-    ASN1_INTEGER_set(X509_get_serialNumber(own), ++last_serial_);
-    X509_gmtime_adj(X509_getm_notBefore(own), -long_s);
-    X509_gmtime_adj(X509_getm_notAfter(own), valid_s);
-    X509_set_pubkey(own, made.key.get());
-    const auto* text = reinterpret_cast<const unsigned char*>(name.c_str());
-    X509_NAME_add_entry_by_txt(X509_get_subject_name(own), "CN", MBSTRING_UTF8, text, -1, -1, 0);
-    X509_set_issuer_name(own, X509_get_subject_name(by != nullptr ? by->own.get() : own));
-    const std::unique_ptr<X509_EXTENSION, decltype(&X509_EXTENSION_free)> kind(
-        X509V3_EXT_conf_nid(nullptr, nullptr, NID_basic_constraints, by != nullptr ? "CA:FALSE" : "critical,CA:TRUE"),
-        X509_EXTENSION_free);
-    X509_add_ext(own, kind.get(), -1);
-    REQUIRE(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0);
-    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> out(std::fopen(of(name).c_str(), "w"), std::fclose);
-    REQUIRE(PEM_write_X509(out.get(), own) == 1);
-    REQUIRE(PEM_write_PrivateKey(out.get(), made.key.get(), nullptr, nullptr, 0, nullptr, nullptr) == 1);
-    return made;
-  }
-
- private:
-  std::filesystem::path folder_;
-  mutable long last_serial_ = 0;
-};
 
 struct outcome {
   bool is_in = false;
@@ -103,7 +55,7 @@ outcome connect(SSL_CTX& server, SSL_CTX& client, const tls_stream::ticket& with
 }
 
 struct ensemble {
-  files all;
+  testing::certificate_files all;
   authority ours = all.make("ours", long_s);
   authority foreign = all.make("foreign", long_s);
 

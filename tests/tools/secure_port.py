@@ -17,6 +17,7 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl
 from single_node import SingleNodeTest
+from tls_clients import c_client, exercise_c_client, exercise_kazoo
 
 # What Java's X500Principal.getName() says of the subject before it.
 ODD_SUBJECT = ("/C=DE/ST=Some State/L=K\u00f6ln/O=Ex, \"ample\" <a>;#=\\\\x/OU=one+OU=two/DC=org/UID=u1/street=Way 1"
@@ -27,15 +28,6 @@ WHO_AM_I = 107
 JAVA_CLASSES = ["/usr/share/java/zookeeper.jar", "/usr/share/java/zookeeper-jute.jar", "/usr/share/java/slf4j-api.jar",
                 "/usr/share/java/slf4j-simple.jar", "/usr/share/java/commons-cli.jar", *glob.glob("/usr/share/java/netty*.jar")]
 CURATOR_CLASSES = [f"/usr/share/java/{name}.jar" for name in ("curator-framework", "curator-client", "guava")]
-
-
-def c_client():
-    """ZooKeeper's, if it speaks TLS. Debian's does not: ZOOKEEPER_C_CLIENT names that of build_c_client."""
-    try:
-        library = ctypes.CDLL(os.environ.get("ZOOKEEPER_C_CLIENT", "libzookeeper_mt.so.2"))
-        return library if hasattr(library, "zookeeper_init_ssl") else None
-    except OSError:
-        return None
 
 
 class Authority:
@@ -129,6 +121,15 @@ tls-certificate = "{certificate}"
         with self.connect() as s:
             s.sendall(b"cons")
             self.assertIn("/127.0.0.1:", s.makefile().read())
+
+    def test_kazoo_does_not_stall_on_watches_pipelines_and_large_replies(self):
+        self.start()
+        exercise_kazoo(f"127.0.0.1:{self.port}", "/kazoo", ca=str(self.ours.file))
+
+    @unittest.skipUnless(c_client(), "needs a C client of ZooKeeper that was built with TLS: ZOOKEEPER_C_CLIENT")
+    def test_the_c_client_does_not_stall_on_watches_pipelines_and_large_replies(self):
+        self.start()
+        exercise_c_client(f"127.0.0.1:{self.port}", "/c", self.ours.file, self.ours.sign("client"), digest="ann:secret")
 
     def test_what_comes_in_one_piece_with_the_handshake_is_heard_and_so_is_a_goodbye(self):
         self.start("io-threads = 2")
