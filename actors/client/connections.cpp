@@ -60,9 +60,11 @@ connections::~connections() {
   impl_->thread.join();
 }
 
-caf::actor connections::spawn(options o) {
+caf::actor connections::spawn(options o) { return spawn(std::move(o), {}); }
+
+caf::actor connections::spawn(options o, socket_source connect) {
   client_actor::settings s;
-  s.options = check_options(std::move(o));
+  s.options = check_options(std::move(o), std::move(connect));
   s.wake = impl_->wake;
   std::unique_lock lock(impl_->mutex);
   auto number = ++impl_->last;

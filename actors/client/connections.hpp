@@ -47,6 +47,8 @@ class connections {
 
   /// Throws std::invalid_argument for options that cannot work. From any thread.
   caf::actor spawn(options);
+  /// For a client inside a node, which gets its connections from `connect` instead of dialing `options::nodes`.
+  caf::actor spawn(options, socket_source connect);
   /// With a connect string. A template, so that {} stays options.
   template <std::convertible_to<std::string> Text>
   caf::actor spawn(const Text& connect) {

@@ -32,11 +32,7 @@ std::optional<client::options> client_options_of(const node_config& config, cons
   const auto identity = option_text(actor, "client-identity");
   const auto password_file = option_text(actor, "client-password-file");
   if (identity.empty()) return std::nullopt;
-  if (config.actor_port == 0)
-    throw std::runtime_error("client-identity needs the node's actor-port, which is disabled: set actor-port");
-  const bool listens_everywhere = config.actor_address == "0.0.0.0" || config.actor_address == "::";
   client::options out;
-  out.nodes = {endpoint{listens_everywhere ? "127.0.0.1" : config.actor_address, config.actor_port}.text()};
   out.log = [name = actor.name](std::string_view line) {
     spdlog::info(fmt::format("the client of actor '{}': {}", name, line));
   };
@@ -47,6 +43,8 @@ std::optional<client::options> client_options_of(const node_config& config, cons
 }  // namespace
 
 bool is_leader_only(const named_actor_config& actor) { return option_text(actor, "leader-only") == "true"; }
+
+bool has_client(const named_actor_config& actor) { return !option_text(actor, "client-identity").empty(); }
 
 node_actor_options read_node_actor_options(const node_config& config, const named_actor_config& actor) {
   try {

@@ -14,6 +14,7 @@ struct node_actor_options {
 };
 
 bool is_leader_only(const named_actor_config&);
+bool has_client(const named_actor_config&);
 
 /// Reads the password file. Throws std::runtime_error, which names the actor and the option.
 node_actor_options read_node_actor_options(const node_config&, const named_actor_config&);

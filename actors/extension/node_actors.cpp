@@ -22,7 +22,7 @@ std::string not_there(const std::string& name) {
 node_actors::node_actors(caf::actor_config& cfg, const node_config& config, const feed_inbox& feed,
                          const node_actor_types& types, std::shared_ptr<std::atomic<int>> alive,
                          node_actors_settings settings)
-    : isolated_actor(cfg, nullptr, "node actors"), alive_(std::move(alive)), settings_(settings) {
+    : isolated_actor(cfg, nullptr, "node actors"), alive_(std::move(alive)), settings_(std::move(settings)) {
   for (auto& c : config.actors) {
     auto& a = actors_[c.name];
     a.make = types.find(c.type);
@@ -60,6 +60,7 @@ void node_actors::on_exit() {
     a.setup.feed = nullptr;
   }
   clients_.reset();
+  settings_.connect = nullptr;  // It holds a handle of the gateway.
 }
 
 void node_actors::on_role(bool leads) {
@@ -113,7 +114,7 @@ void node_actors::on_down(one& a, const caf::error& reason) {
 
 void node_actors::open_client(one& a) {
   if (!clients_) clients_.emplace(home_system());
-  a.client = clients_->spawn(*a.options.client);
+  a.client = clients_->spawn(*a.options.client, settings_.connect);
   home_system().registry().put(a.client.id(), a.client);  // The registry drops an actor when it exits.
   a.setup.options[client_id_option] = std::to_string(a.client.id());
 }

@@ -24,6 +24,7 @@ struct node_actors_settings {
   std::chrono::milliseconds answer_time{10'000};
   std::size_t max_questions = 256;  ///< that one actor has not answered
   extension_board* board = nullptr;
+  client::socket_source connect{};  ///< to this node, for the actors with a `client-identity`
 };
 
 struct node_actors_recipients {

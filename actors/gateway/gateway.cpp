@@ -2,9 +2,13 @@
 
 #include <spdlog/fmt/fmt.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 
+#include <array>
 #include <caf/actor_cast.hpp>
+#include <cerrno>
 #include <stdexcept>
+#include <system_error>
 #include <utility>
 
 #include "actors/gateway/acceptor.hpp"
@@ -225,6 +229,15 @@ class gateway_actor final : public io::pinned_actor,
 };
 
 }  // namespace
+
+unique_fd connect_in_process(const gateway_inbox& gateway, const io::peer_name& peer, const std::string& certificate) {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0)
+    throw std::system_error(errno, std::generic_category(), "cannot create a connection within the node");
+  unique_fd ours(ends[0]);
+  gateway.send(adopted{unique_fd(ends[1]), peer, certificate});
+  return ours;
+}
 
 gateway_inbox spawn_gateway(caf::actor_system& system, io::io_thread& loop, io::listener listener, const options& opts,
                             node_stats& stats) {

@@ -65,5 +65,8 @@ std::vector<gateway_inbox> spawn_gateways(caf::actor_system&, const std::vector<
                                           const options&, node_stats&);
 /// Sends `start` to the gateways of one port.
 void start_gateways(const std::vector<gateway_inbox>&, start recipients);
+/// Returns one end of a socket pair, whose other end the first gateway of a port serves as a connection from `peer`. `certificate` is
+/// the subject of that client's certificate, or empty. Throws std::system_error.
+unique_fd connect_in_process(const gateway_inbox&, const io::peer_name& peer, const std::string& certificate);
 
 }  // namespace troupe::gateway

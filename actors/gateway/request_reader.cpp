@@ -187,7 +187,7 @@ std::size_t request_reader::read_actor_frames(connection& conn, std::string_view
 /// Introduces the connection to the commit actor, before its first request.
 void request_reader::announce(const connection& conn) {
   ++port_.stats.connect_requests;
-  // The sessions of the HTTP port have no TCP port.
+  // The sessions of the HTTP port and of custom actors have no TCP port.
   if (!conn.secured && conn.peer.port != 0)
     ++(is_loopback(conn.peer.address) ? port_.stats.plain_local_connections : port_.stats.plain_remote_connections);
   batcher_.add(conn.id, request_batch::kind::opened, conn.peer.address);

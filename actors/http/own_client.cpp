@@ -1,11 +1,7 @@
 #include "actors/http/own_client.hpp"
 
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <caf/send.hpp>
-#include <cerrno>
-#include <system_error>
 
 #include "actors/gateway/gateway.hpp"
 #include "actors/zkclient/requests.hpp"
@@ -16,16 +12,6 @@ namespace {
 
 /// A leader that is lost is replaced within so long; a browser waits longer.
 constexpr int reply_timeout_s = 10;
-
-/// Our end of a connection of which the gateway has the other.
-unique_fd connect_to(const gateway_inbox& gateway, const io::peer_name& who, const std::string& certificate) {
-  int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0)
-    throw std::system_error(errno, std::generic_category(), "the console cannot connect to its own node");
-  unique_fd ours(ends[0]);
-  gateway.send(gateway::adopted{unique_fd(ends[1]), who, certificate});
-  return ours;
-}
 
 }  // namespace
 
@@ -38,7 +24,7 @@ std::unique_ptr<own_client> open_own_client(const gateway_inbox& gateway, const 
   options.wait_for_close = false;  // without a leader there is no reply, and other users would wait too
   options.read_only = true;
   try {
-    return std::make_unique<own_client>(connect_to(gateway, who, certificate), std::move(options));
+    return std::make_unique<own_client>(gateway::connect_in_process(gateway, who, certificate), std::move(options));
   } catch (const zkclient::session_ended& e) {
     throw no_answer(e.what());
   }

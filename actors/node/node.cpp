@@ -105,6 +105,15 @@ std::vector<std::string> ips_of(const endpoint& where) {
   return ips;
 }
 
+/// Connects the clients of custom actors without a port. ACLs of the scheme ip and limits see the address that a TCP connection from
+/// this machine to `actor-address` would have.
+client::socket_source private_connections(const node_config& config, const gateway_inbox& actor_gateway) {
+  const bool is_wildcard = config.actor_address == "0.0.0.0" || config.actor_address == "::";
+  const auto ips = is_wildcard ? std::vector<std::string>{} : ips_of({config.actor_address, config.actor_port});
+  const io::peer_name from{ips.empty() ? "127.0.0.1" : ips.front(), 0};
+  return [actor_gateway, from] { return gateway::connect_in_process(actor_gateway, from, {}).release(); };
+}
+
 /// The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system would wait
 /// for them for ever.
 void end_at_once(const std::exception& e) {
@@ -179,7 +188,7 @@ class node_process {
     on_signal.deliver_to(loop_, shut_down, [&] { reload.request(); });
 
     start_actors();
-    const auto actor_gateway = config_.serves_actors() ? all_.actor_gateways.front() : gateway_inbox{};
+    const auto actor_gateway = all_.actor_gateways.empty() ? gateway_inbox{} : all_.actor_gateways.front();
     tls.serve(system_, ports, all_.gateways.front(), actor_gateway);
     if (web)
       web->start({all_.gateways.front(), gateway_of(config_).admin, &stats_, loops_, all_.log_writer, all_.commit,
@@ -259,7 +268,7 @@ class node_process {
         tls.detect_tls(std::move(fd), std::move(from));
       };
     all_.gateways = gateway::spawn_gateways(system_, loops_, std::move(ports.clients), of_client_port, stats_);
-    if (config_.serves_actors())
+    if (config_.serves_actors() || std::ranges::any_of(config_.actors, has_client))
       all_.actor_gateways =
           gateway::spawn_gateways(system_, loops_, std::move(ports.actors), actor_gateway_of(config_), stats_);
   }
@@ -277,8 +286,9 @@ class node_process {
       stats_.extensions.set({status::extension_kind::plugin, file.filename().string()});
     if (!config_.actors.empty()) {
       all_.feed = spawn<feed_actor>(system_, config_.chunk_bytes);
-      all_.node_actors = spawn<node_actors>(system_, config_, all_.feed, types_.actors, stragglers_,
-                                            node_actors_settings{.board = &stats_.extensions});
+      node_actors_settings settings{.board = &stats_.extensions};
+      if (!all_.actor_gateways.empty()) settings.connect = private_connections(config_, all_.actor_gateways.front());
+      all_.node_actors = spawn<node_actors>(system_, config_, all_.feed, types_.actors, stragglers_, settings);
     }
     if (config_.backup.on())
       all_.backup = spawn<backup_actor, caf::detached>(system_, config_, data.links.fresh, env_, stats_.backups);

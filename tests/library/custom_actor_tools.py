@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 
@@ -60,6 +61,17 @@ class Tools(harness.EnsembleTest):
 
     def test_the_actor_sees_the_identities_of_the_shell(self):
         self.assertIn("digest:bob:", self.troupe("cli", "addauth digest bob:secret; ask it who").stdout)
+
+
+class WithoutActorPort(harness.EnsembleTest):
+    size = 1
+    processes = True
+    settings = {**Tools.settings, "actor-port": 0, "audit": '"log"', "enforce-auth-schemes": '["digest"]'}
+
+    def test_the_client_of_an_actor_needs_no_port(self):
+        client = self.client(auth_data=[("digest", "bob:secret")])
+        harness.wait_until(lambda: client.exists("/it-1"), "the actor has created its znode")
+        self.ensemble.server_log().wait_for(re.compile(r"user=\S*ann\S*\s+ip=127.0.0.1\s+operation=create\s+znode=/it-1"))
 
 
 if __name__ == "__main__":

@@ -54,9 +54,16 @@ zk::acl_list acl_of_parent() { return parent_acl_request(); }
 
 zk::acl_list acl_of_creator() { return {{zk::perm::all, {"auth", ""}}}; }
 
-checked_options check_options(options o) {
+checked_options check_options(options o) { return check_options(std::move(o), {}); }
+
+checked_options check_options(options o, socket_source connect) {
   checked_options out;
-  for (const auto& text : o.nodes) add_connect_string(text, out);
+  out.connect = std::move(connect);
+  if (out.connect) {
+    out.nodes = {{"in-process", 0}};
+  } else {
+    for (const auto& text : o.nodes) add_connect_string(text, out);
+  }
   if (out.chroot == "/") out.chroot.clear();
   if (out.nodes.empty()) throw std::invalid_argument("a client needs the address of a node");
   if (o.session_timeout.count() < 1 || o.session_timeout.count() > INT32_MAX || o.connect_timeout.count() < 1)

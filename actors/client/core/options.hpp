@@ -51,13 +51,19 @@ struct options {
   bool chroot_in_calls = true;
 };
 
+/// Returns a connected, non-blocking stream socket, which the caller owns. Throws std::runtime_error.
+using socket_source = std::function<int()>;
+
 struct checked_options {
   options given{};
   std::vector<endpoint> nodes{};
-  std::string chroot{};  ///< empty: none
+  std::string chroot{};     ///< empty: none
+  socket_source connect{};  ///< if set, it replaces dialing, and `nodes` has one name for the log
 };
 
 /// Parses the connect strings. Throws std::invalid_argument for options that cannot work.
 checked_options check_options(options);
+/// For a client that gets its connections from `connect`. `options::nodes` is ignored.
+checked_options check_options(options, socket_source connect);
 
 }  // namespace troupe::client

@@ -17,6 +17,8 @@ namespace {
 
 constexpr std::size_t full_output = 256 << 10;  ///< with so many bytes not taken by the socket, requests wait elsewhere
 
+constexpr std::string_view epoll_is_full = "cannot add the connection to epoll; check fs.epoll.max_user_watches";
+
 bool same(const socket_address& a, const socket_address& b) {
   return a.size == b.size && std::memcmp(&a.where, &b.where, a.size) == 0;
 }
@@ -52,6 +54,7 @@ void transport::drop_socket() {
 /// serves the next dial.
 void transport::begin_dial() {
   node_ = *std::exchange(to_dial_, std::nullopt);
+  if (settings_.connect) return connect_in_process();
   awaits_name_ = true;
   const auto& node = settings_.nodes[node_];
   if (auto numeric = resolve_host(node.host, node.port, true); !numeric.addresses.empty())
@@ -59,6 +62,25 @@ void transport::begin_dial() {
   auto& d = destinations_[node_];
   if (!std::exchange(d.resolving, true)) loop_.resolve(node_, node);
   if (!d.addresses.empty()) connect({});
+}
+
+void transport::connect_in_process() {
+  drop_socket();
+  unique_fd fd;
+  try {
+    fd = unique_fd(settings_.connect());
+  } catch (const std::runtime_error& e) {
+    return lost(e.what());
+  }
+  if (!watch_until_connected(std::move(fd))) lost(epoll_is_full);
+}
+
+/// Returns false if the poller cannot watch the socket.
+bool transport::watch_until_connected(unique_fd fd) {
+  if (!loop_.watch(fd.get(), events_ = EPOLLOUT)) return false;
+  fd_ = std::move(fd);
+  connecting_ = true;
+  return true;
 }
 
 void transport::on_resolved(std::size_t node, const host_addresses& r) {
@@ -92,13 +114,8 @@ void transport::connect_next(std::string why) {
       continue;
     }
     io::no_delay(fd.get());
-    if (!loop_.watch(fd.get(), events_ = EPOLLOUT)) {
-      why = "cannot add the connection to epoll; check fs.epoll.max_user_watches";
-      continue;
-    }
-    fd_ = std::move(fd);
-    connecting_ = true;
-    return;
+    if (watch_until_connected(std::move(fd))) return;
+    why = epoll_is_full;
   }
   lost(why);
 }

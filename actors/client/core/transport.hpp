@@ -56,8 +56,10 @@ class transport {
   };
 
   void begin_dial();
+  void connect_in_process();
   void connect(std::string why_not);
   void connect_next(std::string why);
+  bool watch_until_connected(unique_fd);
   void drop_socket();
   void on_connected();
   void begin_tls();
