@@ -119,9 +119,16 @@ void peer_links::establish(link& l) {
     spdlog::warn(fmt::format("node {} ({}) is not a member of the ensemble: it replicates the data, but has no vote",
                              said.from, address));
   auto& peer = peers_[said.from];
-  if (peer.up)
-    drop(*peer.up, fmt::format("a new connection from {} replaces it; if this recurs, two nodes have the id {}",
-                               address, said.from));
+  if (peer.up) {
+    // A node that reconnects or restarts can arrive before its old connection is known to be closed. But a process that another one
+    // has displaced can only come back if both are running.
+    const auto former_boot = peer.up->greeting.said.boot;
+    const bool is_duplicate = former_boot != said.boot && peer.displaced_boot == said.boot;
+    if (former_boot != said.boot) peer.displaced_boot = former_boot;
+    auto why = fmt::format("a new connection from {} replaces it", address);
+    if (is_duplicate) why += fmt::format("; two nodes have the id {}, so stop one or correct its `id`", said.from);
+    drop(*peer.up, why, !is_duplicate);
+  }
   if (peer.dialling == &l) peer.dialling = nullptr;
   peer.up = &l;
   peer.target_name().dials = 0;

@@ -57,7 +57,8 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   struct peer_state {
     link* up = nullptr;
     link* dialling = nullptr;
-    member target;  ///< of the present or the last dial
+    member target;                                ///< of the present or the last dial
+    std::optional<std::uint64_t> displaced_boot;  ///< of the process whose connection another process last replaced
     bool resolving = false;
     bool dial_open = false;  ///< the next dial is without TLS, which the peer does not speak yet
     std::map<std::pair<std::string, std::uint16_t>, resolved_name> names;

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 #include <spdlog/fmt/fmt.h>
+#include <spdlog/sinks/ringbuffer_sink.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <condition_variable>
@@ -196,15 +198,16 @@ struct node_alone {
     port = l.port;
     node = std::make_unique<node_end>(f, o, std::move(l));
   }
-  static std::string hello(std::string ensemble = "e", node_id from = 2, node_id to = 1) {
+  static std::string hello(std::string ensemble = "e", node_id from = 2, node_id to = 1, std::uint64_t boot = 0) {
     auto o = options_of(from, {});
+    o.boot = boot;
     o.ensemble = ensemble;
     return raw(1, peer::make_hello(o, to).view());
   }
   /// A client whose Hello was answered.
-  client linked() {
+  client linked(std::uint64_t boot = 0) {
     client c(port);
-    c.send(hello());
+    c.send(hello("e", 2, 1, boot));
     CHECK(c.read(8).size() == 8);
     return c;
   }
@@ -433,6 +436,26 @@ TEST_CASE("a newer link of a peer takes the place of the older one: down, then u
   n.node->broadcasts.wait([](auto& h) { return h.frames.size() == 1; });
   first.read_all();  // ends: the node has closed it
   CHECK(n.node->stats.links_up == 1);
+}
+
+TEST_CASE(
+    "a peer that reconnects or restarts is not reported as a duplicate, but a displaced process that returns is") {
+  node_alone n;
+  std::vector<client> connections;
+  const auto log = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(100);
+  log->set_level(spdlog::level::warn);
+  const auto former = spdlog::default_logger();
+  n.f.on_loop([&] { spdlog::set_default_logger(std::make_shared<spdlog::logger>("test", log)); });
+  const auto warnings_after_connection_of = [&](std::uint64_t boot) {
+    connections.push_back(n.linked(boot));
+    n.node->broadcasts.wait([&](auto& h) { return h.states.size() == 2 * connections.size() - 1; });
+    return log->last_formatted();
+  };
+  for (const std::uint64_t boot : {7, 7, 8, 8, 9}) CHECK(warnings_after_connection_of(boot).empty());
+  const auto warnings = warnings_after_connection_of(8);
+  n.f.on_loop([&] { spdlog::set_default_logger(former); });
+  REQUIRE(warnings.size() == 1);
+  CHECK(warnings.front().find("two nodes have the id 2") != std::string::npos);
 }
 
 TEST_CASE("whoever does not speak our language on the peer port is cut off, and nobody hears of it") {
