@@ -13,7 +13,7 @@ namespace troupe::commit {
 /// Estimated from samples.
 struct usage {
   std::string name{};      ///< an address or a path
-  std::string identity{};  ///< of a client: the first one that it added, without a password hash
+  std::string identity{};  ///< of a client: its first login, without a password hash, and its certificate
   std::uint64_t requests = 0;
   std::uint64_t bytes = 0;  ///< of requests, and of the replies to reads
 

@@ -18,12 +18,17 @@ std::string_view shortened(std::string_view path) {
   return path.substr(0, std::max<std::size_t>(path.rfind('/', max_counted_path_bytes), 1));
 }
 
-std::string first_identity(const tree::credentials& creds) {
+/// The first login and the certificate. Neither suffices, because many users can share one certificate, or one password.
+std::string shown_identity(const tree::credentials& creds) {
+  std::string login;
+  std::string certificate;
   for (const auto& id : creds) {
     if (id.scheme == "ip" || id.scheme == "super") continue;
-    return id.scheme + ":" + (id.scheme == "digest" ? id.name.substr(0, id.name.find(':')) : id.name);
+    auto& shown = id.scheme == "x509" ? certificate : login;
+    if (shown.empty())
+      shown = id.scheme + ":" + (id.scheme == "digest" ? id.name.substr(0, id.name.find(':')) : id.name);
   }
-  return {};
+  return login.empty() || certificate.empty() ? login + certificate : login + " " + certificate;
 }
 
 /// The znode on the way to `path` that is deepest among those which an anonymous client can find by listing.
@@ -89,7 +94,7 @@ void usage_counter::count_request(const tree::credentials& who, std::string_view
 
 void usage_counter::count(const tree::credentials& who, zk::op op, std::string_view body, std::uint64_t requests,
                           std::uint64_t bytes) {
-  current_.clients.add(who.front().name, first_identity(who), requests, bytes);  // the first one is the address
+  current_.clients.add(who.front().name, shown_identity(who), requests, bytes);  // the first one is the address
   find_request_paths(op, body, paths_);
   if (!paths_.empty() && paths_.front().starts_with('/'))
     current_.paths.add(shortened(paths_.front()), {}, requests, bytes);

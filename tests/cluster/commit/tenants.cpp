@@ -268,6 +268,25 @@ TEST_CASE("samples estimate the shares of clients that take turns, and old windo
   CHECK(report.for_anybody.clients.empty());
 }
 
+TEST_CASE("the top list separates users that share a certificate, and certificates that share a user") {
+  commit::usage_counter counter;
+  const auto read_as = [&](tree::credentials who, std::size_t bytes) {
+    who.insert(who.begin(), {"ip", "10.0.0.1"});
+    counter.on_read_reply(who, op::get_data, {}, bytes);
+  };
+  read_as({{"x509", "CN=app"}, {"sasl", "ann"}}, 400);
+  read_as({{"x509", "CN=app"}, {"sasl", "bob"}}, 300);
+  read_as({{"x509", "CN=other"}, {"sasl", "bob"}}, 200);
+  read_as({{"x509", "CN=app"}}, 100);
+  commit::tenant_report report;
+  counter.report(tree::database(), true, report);
+  std::vector<std::string> identities;
+  identities.reserve(report.for_superusers.clients.size());
+  for (const auto& one : report.for_superusers.clients) identities.push_back(one.identity);
+  CHECK(identities == std::vector<std::string>{"sasl:ann x509:CN=app", "sasl:bob x509:CN=app", "sasl:bob x509:CN=other",
+                                               "x509:CN=app"});
+}
+
 TEST_CASE("the public top list has only names that an anonymous client can list") {
   for (const bool enforced : {false, true}) {
     commit::settings config;
