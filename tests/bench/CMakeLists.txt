@@ -19,9 +19,10 @@ if(TARGET troupe_client)
   target_link_libraries(fleet_bench PRIVATE ${jemalloc_LDFLAGS})
 endif()
 
-# What `./dev bench` runs; they need nothing but libc. tests/tools/bench.py keeps the load generator working.
+# What `./dev bench` runs; only the TLS of zkload uses code of the product. tests/tools/bench.py keeps the load generator working.
 file(GLOB load_sources CONFIGURE_DEPENDS load/*.cpp)
 add_executable(zkload EXCLUDE_FROM_ALL ${load_sources})
+target_link_libraries(zkload PRIVATE troupe_sockets)
 add_executable(echo_limit EXCLUDE_FROM_ALL limits/echo_limit.cpp)
 add_executable(fsync_limit EXCLUDE_FROM_ALL limits/fsync_limit.cpp)
 add_executable(write_limit EXCLUDE_FROM_ALL limits/write_limit.cpp)

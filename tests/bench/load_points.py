@@ -25,9 +25,9 @@ def run_of(report, value="ops_s", times="all", memory="server_rss_mb"):
             "others": report.get("other_cpu_s", 0) / max(report["seconds"] * os.cpu_count(), 1e-3)}
 
 
-def warm_ensembles(machine, how, fresh=False):
+def warm_ensembles(machine, how, fresh=False, tls=False):
     """Java compiles code that has run for a while; until then ZooKeeper takes several times the CPU."""
-    ensembles = machine.all(fresh)
+    ensembles = machine.all(fresh, tls)
     seconds = max(how.seconds * 4, 30 if how.write else 0)
     for ensemble in ensembles:
         if isinstance(ensemble, servers.ZooKeeper) and not machine.warm:
@@ -48,12 +48,12 @@ def in_turn(ensembles, how, name, *more):
     return "ops/s", sides
 
 
-def load(name, machine, how):
+def load(name, machine, how, tls=False):
     leaves_much = name.startswith("create")
-    row = in_turn(warm_ensembles(machine, how, fresh=leaves_much), how, name)
+    row = in_turn(warm_ensembles(machine, how, fresh=leaves_much, tls=tls), how, name)
     if leaves_much:
         machine.stop()
-    return {name: row}
+    return {"tls-" + name if tls else name: row}
 
 
 def write_limit(machine, how):

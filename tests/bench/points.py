@@ -185,7 +185,8 @@ GROUPS = {
     "deployed": {"deployed-3": functools.partial(deployed_points.deployed, 3, deployed_points.LOADS),
                  "deployed-5": functools.partial(deployed_points.deployed, 5, deployed_points.LOADS_OF_FIVE),
                  "deployed-large": deployed_points.large_writes},
-    "zookeeper": {**{name: functools.partial(load_points.load, name) for name in LOADS}, "fill": fill},
+    "zookeeper": {**{name: functools.partial(load_points.load, name) for name in LOADS}, "fill": fill,
+                  **{"tls-" + name: functools.partial(load_points.load, name, tls=True) for name in LOADS}},
     "etcd": {"etcd": etcd_points.one_key},
     "instructions": {"instructions": instruction_points.instructions},
     "write-limit": {"write-limit": load_points.write_limit},
@@ -202,4 +203,5 @@ GROUPS = {
                "grow-subscribers": grow_subscribers},
 }
 # What a name on the command line stands for.
-SELECTIONS = {"headline": [*LOADS, "write-limit", "stale-reads", "linearizable"], **GROUPS}
+SELECTIONS = {"headline": [*LOADS, "write-limit", "stale-reads", "linearizable"],
+              "headline-tls": ["tls-" + name for name in LOADS], **GROUPS}

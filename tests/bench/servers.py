@@ -30,8 +30,23 @@ class Failure(Exception):
     """Something could not be measured."""
 
 
+class TlsPorts:
+    """Certificates in `directory`, and a TLS port for each node. Clients and peers authenticate with certificates."""
+
+    def __init__(self, directory, nodes):
+        code, _, err = harness.run("certs", f"--dir={directory}", "127.0.0.1", "app")
+        if code != 0:
+            raise Failure("troupe certs: " + err)
+        self.ca, self.of_nodes, self.of_clients = (f"{directory}/{name}.pem" for name in ("ca", "127.0.0.1", "app"))
+        first = harness.free_ports(len(nodes))
+        self.ports = {node: first + node - 1 for node in nodes}
+        self.connect = ",".join(f"127.0.0.1:{port}" for port in self.ports.values())
+
+
 class Servers:
     """What both have in common. `start_node(i)` does not wait until the node serves."""
+
+    tls = None  # the TlsPorts of an ensemble that has them
 
     def pids(self):
         return [self.pid(i) for i in self.nodes]
@@ -62,6 +77,15 @@ class Troupe(Servers, harness.Ensemble):
 
     def start_node(self, i):
         self.restart(i)
+
+    def enable_tls(self, for_peers=True):
+        self.tls = TlsPorts(self.directory + "/certs", self.nodes)
+        self.down()
+        for node, port in self.tls.ports.items():
+            self.configure(node, {"secure-client-port": port})
+            for prefix in ("tls", "peer-tls") if for_peers else ("tls",):
+                self.configure(node, {f"{prefix}-certificate": f'"{self.tls.of_nodes}"', f"{prefix}-ca": f'"{self.tls.ca}"'})
+        self.up()
 
     def actor_ports(self):
         return ",".join("127.0.0.1:" + self.setting(i, "actor-port") for i in self.nodes)
@@ -114,6 +138,18 @@ class ZooKeeper(Servers, ZooKeeperRelease):
     def start_node(self, i):
         self.start(i)
 
+    def enable_tls(self):
+        self.tls = TlsPorts(self.directory + "/certs", self.nodes)
+        self.kill()
+        lines = ["serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory", "sslQuorum=true"]
+        for prefix in "ssl", "ssl.quorum":
+            lines += [f"{prefix}.keyStore.location={self.tls.of_nodes}", f"{prefix}.trustStore.location={self.tls.ca}"]
+        lines.append("ssl.clientHostnameVerification=false")  # The certificate of the clients names no host.
+        for node, port in self.tls.ports.items():
+            with open(self.path(node, "zoo.cfg"), "a") as zoo_cfg:
+                print(*lines, f"secureClientPort={port}", "secureClientPortAddress=127.0.0.1", sep="\n", file=zoo_cfg)
+        self.up()
+
 
 class Machine:
     """The scratch folder, and the ensembles that run in it. They are started when somebody asks for them."""
@@ -142,17 +178,19 @@ class Machine:
         while self._running:
             self._running.pop().close()
 
-    def all(self, fresh=False):
+    def all(self, fresh=False, tls=False):
         """Troupe first."""
-        if fresh or len(self._running) != len(self.kinds):
+        if fresh or len(self._running) != len(self.kinds) or bool(self._running[0].tls) != tls:
             self.stop()
             for kind in self.kinds:
                 self._running.append(kind(self.nodes))
+                if tls:
+                    self._running[-1].enable_tls()
         return self._running
 
     def troupe(self, fresh=False, settings=None):
         """While Troupe alone is measured, nothing else runs. `settings` are for a fresh one."""
-        if fresh or len(self._running) != 1:
+        if fresh or len(self._running) != 1 or self._running[0].tls:
             self.stop()
             self._running.append(Troupe(self.nodes, settings))
         return self._running[0]
@@ -171,6 +209,8 @@ def run(program, *words, environment=()):
 def zkload(servers, *words, connect=None):
     """The report of a load on an ensemble."""
     pids = ",".join(map(str, servers.pids()))
+    if tls := getattr(servers, "tls", None):
+        words, connect = (*words, "--tls-ca", tls.ca, "--tls-certificate", tls.of_clients), connect or tls.connect
     return run("zkload", *words, "--pids", pids, connect or servers.connect)[0]
 
 

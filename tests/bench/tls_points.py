@@ -7,22 +7,15 @@ class BothPorts:
 
     def __init__(self, machine):
         self.ensemble = machine.troupe(fresh=True)
-        self.certs = self.ensemble.directory + "/certs"
         servers.zkload(self.ensemble, "--fill", 10_000)
-        self.ensemble.tool("certs", "--dir=" + self.certs, "127.0.0.1", "app")
-        first = servers.harness.free_ports(len(self.ensemble.nodes))
-        self.secure_ports = {node: first + node - 1 for node in self.ensemble.nodes}
-        self.ensemble.down()
-        for node, port in self.secure_ports.items():
-            self.ensemble.configure(node, {"secure-client-port": port, "tls-certificate": '"../certs/127.0.0.1.pem"',
-                                           "tls-ca": '"../certs/ca.pem"'})
-        self.ensemble.up()
+        self.ensemble.enable_tls(for_peers=False)
 
     def fleet(self, secure, nodes, *words):
         """The last report of fleet_bench."""
-        ports = self.secure_ports if secure else {node: self.ensemble.address(node)[1] for node in nodes}
+        tls = self.ensemble.tls
+        ports = tls.ports if secure else {node: self.ensemble.address(node)[1] for node in nodes}
         places = ["%d:%d" % (self.ensemble.pid(node), ports[node]) for node in nodes]
-        files = {"TROUPE_TLS_CA": self.certs + "/ca.pem", "TROUPE_TLS_CERTIFICATE": self.certs + "/app.pem"}
+        files = {"TROUPE_TLS_CA": tls.ca, "TROUPE_TLS_CERTIFICATE": tls.of_clients}
         return servers.run("fleet_bench", *words, *places, environment=files if secure else {})[-1]
 
 

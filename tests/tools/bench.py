@@ -210,9 +210,9 @@ class SmallestForm(unittest.TestCase):
         self.assertRegex(printed, r"loaded: follower B to leader +% +[\d.]+ +[\d.]+ +[1-9]")
 
     def test_one_node_without_zookeeper(self):
-        printed = self.bench("--nodes=1", "--without-zookeeper", "get-32x1", "fill", "churn", "watches", "grow-directory",
+        printed = self.bench("--nodes=1", "--without-zookeeper", "get-32x1", "tls-get-32x32", "fill", "churn", "watches", "grow-directory",
                              "grow-ephemerals", "grow-sessions")
-        for name in ("get-32x1 ", "fill 500 ", "churn ", "watches 5 ",
+        for name in ("get-32x1 ", "tls-get-32x32 ", "fill 500 ", "churn ", "watches 5 ",
                      "grow-directory: list 500 ", "grow-directory: take 500 ", "grow-ephemerals: close 500 ", "grow-sessions 50 "):
             self.assertIn("\n" + name, printed)
 

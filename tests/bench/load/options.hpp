@@ -32,9 +32,11 @@ struct options {
   std::vector<sockaddr_in> servers;
   std::string mode = "load";
   std::string base = "/zkload";
-  std::string path;       ///< the mode's own value,
-  std::uint64_t n = 0;    ///< and what it is as a number
-  std::string latencies;  ///< a file
+  std::string path;             ///< the mode's own value,
+  std::uint64_t n = 0;          ///< and what it is as a number
+  std::string latencies;        ///< a file
+  std::string tls_ca;           ///< a PEM file; empty: no TLS
+  std::string tls_certificate;  ///< a PEM file with the key
   unsigned clients = 32;
   unsigned depth = 1;
   unsigned dial = 32;

@@ -8,10 +8,19 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <stdexcept>
+
+#include "actors/io/tls_client.hpp"
 
 namespace zkload {
 
-session_loop::session_loop(const options& o) : opt(o), epoll_(epoll_create1(EPOLL_CLOEXEC)), received_(256 << 10) {}
+session_loop::session_loop(const options& o) : opt(o), epoll_(epoll_create1(EPOLL_CLOEXEC)), received_(256 << 10) {
+  try {
+    if (!o.tls_ca.empty()) tls_context_ = troupe::io::tls_client_context(o.tls_ca, o.tls_certificate, {});
+  } catch (const std::runtime_error& e) {
+    die(e.what());
+  }
+}
 
 session_loop::~session_loop() {
   for (session& s : sessions) {
@@ -60,7 +69,8 @@ void session_loop::finish() {
 
 void session_loop::flush(session& s) {
   while (s.sent < s.out.size()) {
-    ssize_t taken = send(s.fd, s.out.data() + s.sent, s.out.size() - s.sent, MSG_NOSIGNAL);
+    const iovec rest{s.out.data() + s.sent, s.out.size() - s.sent};
+    ssize_t taken = s.tls ? s.tls->write(&rest, 1) : send(s.fd, rest.iov_base, rest.iov_len, MSG_NOSIGNAL);
     if (taken > 0) {
       s.sent += std::size_t(taken);
       s.last_send = now;
@@ -86,6 +96,10 @@ void session_loop::drop(session& s) {
     ++counted.drops;
   }
   if (s.state == session::up) --up_;
+  if (s.tls && s.tls->was_answered() && !s.tls->was_closed() && s.state == session::greeting &&
+      !s.tls->trouble().empty())
+    die("TLS: " + s.tls->trouble());
+  s.tls = nullptr;
   close(s.fd);
   s.fd = -1;
   s.state = session::down;
@@ -160,6 +174,8 @@ void session_loop::dial(session& s) {
     setsockopt(s.fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &yes, sizeof yes);
     if (bind(s.fd, reinterpret_cast<sockaddr*>(&from), sizeof from) != 0) die("bind failed");
   }
+  using troupe::io::tls_stream;
+  if (tls_context_) s.tls = std::make_unique<tls_stream>(*tls_context_, s.fd, tls_stream::side::dials);
   ++dialing_;
   s.state = session::greeting;
   s.dialed = s.last_receive = s.last_send = now;
@@ -169,9 +185,15 @@ void session_loop::dial(session& s) {
 }
 
 void session_loop::readable(session& s) {
-  ssize_t size = s.bytes_to_skip > 0
-                     ? recv(s.fd, received_.data(), std::min(s.bytes_to_skip, received_.size()), MSG_TRUNC)
-                     : recv(s.fd, received_.data(), received_.size(), 0);
+  do receive_some(s);
+  while (s.tls && s.tls->has_more());
+}
+
+void session_loop::receive_some(session& s) {
+  const bool skips = s.bytes_to_skip > 0;
+  const std::size_t room = skips ? std::min(s.bytes_to_skip, received_.size()) : received_.size();
+  ssize_t size =
+      s.tls ? s.tls->read(received_.data(), room) : recv(s.fd, received_.data(), room, skips ? MSG_TRUNC : 0);
   if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (size <= 0) return drop(s);
   now = s.last_receive = now_ns();

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "actors/io/tls_stream.hpp"
 #include "options.hpp"
 #include "support.hpp"
 #include "wire.hpp"
@@ -29,6 +31,7 @@ struct session {
   unsigned id = 0;
   unsigned server = 0;
   int fd = -1;
+  std::unique_ptr<troupe::io::tls_stream> tls;  ///< its first write makes the handshake
   connection state = down;
   bool redial = true;    ///< a connection that ends is followed by another one
   bool pinned = false;   ///< to its server
@@ -122,6 +125,7 @@ class session_loop {
   void dial_some();
   void dial(session& s);
   void readable(session& s);
+  void receive_some(session& s);
   void skipped(session& s, std::size_t size);
   std::size_t read_frames(session& s, const char* bytes, std::size_t size);
   void read_frame(session& s, decoder d);
@@ -131,6 +135,7 @@ class session_loop {
   static void forget(session& s);
 
   int epoll_;
+  std::shared_ptr<SSL_CTX> tls_context_;  ///< null without TLS
   std::vector<char> received_;
   std::deque<session*> waiting_;  ///< to be dialed
   unsigned dialing_ = 0;
