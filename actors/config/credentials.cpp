@@ -75,6 +75,11 @@ sasl_credentials sasl_credentials_of(const node_config& config) {
   return result;
 }
 
+sasl_credentials peer_credentials_of(const node_config& config) {
+  if (config.link_secret.empty() || config.link_secret_section.empty()) return {};
+  return read_server_section(config.link_secret, config.link_secret_section, config);
+}
+
 kerberos::identity_rules identity_rules_of(const node_config& config, const sasl_credentials& server) {
   auto realm = kerberos::default_realm();
   const auto at = server.principal.rfind('@');

@@ -19,6 +19,8 @@ struct sasl_credentials {
 };
 
 sasl_credentials sasl_credentials_of(const node_config&);
+/// The section `peer-secret-section` of the JAAS file `peer-secret`; empty if the peer secret is a plain file.
+sasl_credentials peer_credentials_of(const node_config&);
 kerberos::identity_rules identity_rules_of(const node_config&, const sasl_credentials&);
 
 /// The secret that the nodes share. Empty if the configuration has none.

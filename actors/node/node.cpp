@@ -15,6 +15,7 @@
 #include "actors/backup/last_archiving.hpp"
 #include "actors/config/conf_report.hpp"
 #include "actors/config/memory_limit.hpp"
+#include "actors/config/secret_files.hpp"
 #include "actors/extension/feed.hpp"
 #include "actors/extension/node_actors.hpp"
 #include "actors/extension/node_executor.hpp"
@@ -419,6 +420,7 @@ class node_process {
 int run_node(const node_config& given, caf::actor_system_config& caf_config, const reload_source& source,
              void (*start_again)()) {
   const auto began = std::chrono::steady_clock::now();
+  for (const auto& warning : exposed_secret_files(given, source.flags.file)) spdlog::warn(warning);
   auto notice = announce_start(with_start_addresses(given), began);
   auto past = settle_orders(given);
   if (!past) return 0;
