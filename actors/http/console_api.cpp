@@ -79,7 +79,7 @@ console_answer refusal(zk::err error, const std::string& path) {
     case zk::err::operation_timeout:
       return failure(503, "the node is too busy for the request for " + path + ": try again");
     default:
-      return failure(502, fmt::format("the node refused the request with error {}", static_cast<std::int32_t>(error)));
+      return failure(502, "the node refused the request: " + zkclient::text_of(error));
   }
 }
 

@@ -336,7 +336,7 @@ struct server::impl {
 
   void start() {
     auto& system = of_node.gateway.actor().home_system();
-    sessions = std::make_unique<signed_in>(of_node.gateway);
+    sessions = std::make_unique<signed_in>(of_node.gateway, config.max_session_timeout_ms);
     if (http_listener.fd) {
       auto how = port_options("HTTP port", &impl::http_port_route);
       how.certificates = of_node.certificates;

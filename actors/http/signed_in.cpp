@@ -9,16 +9,18 @@ namespace troupe::http {
 
 namespace {
 
-constexpr std::int32_t session_timeout_ms =
-    30'000;  ///< longer than an unused one is kept: they are closed, and do not expire
+constexpr std::int32_t session_timeout_ms = 30'000;
 
-/// The commit processor judges the credentials, as it does for every other port.
+/// The commit processor judges the credentials, as it does for every other port. An anonymous caller logs in too, because the
+/// token marks the connection as one that must stay open after a refusal.
 bool log_in(own_client& client, const identity& who) {
-  if (who.digest.empty() && who.certificate.empty()) return true;
   return client.add_identity({"http", http_operator_token() + '\n' + who.digest});
 }
 
 }  // namespace
+
+signed_in::signed_in(gateway_inbox gateway, std::int64_t max_session_timeout_ms)
+    : gateway_(std::move(gateway)), kept_(std::min<std::int64_t>(session_timeout_ms, max_session_timeout_ms) / 2) {}
 
 std::shared_ptr<signed_in::entry> signed_in::find(const identity& who) {
   const std::lock_guard lock(mutex_);
@@ -60,7 +62,7 @@ void signed_in::tidy() {
   std::vector<std::shared_ptr<entry>> ended;
   const std::lock_guard lock(mutex_);
   std::erase_if(entries_, [&](auto& one) {
-    if (clock::now() - one.second->used < kept) return false;
+    if (clock::now() - one.second->used < kept_) return false;
     ended.push_back(std::move(one.second));
     return true;
   });

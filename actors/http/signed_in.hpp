@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -32,9 +33,8 @@ class wrong_credentials : public std::runtime_error {
 class signed_in {
  public:
   static constexpr std::size_t max_sessions = 16;
-  static constexpr auto kept = std::chrono::seconds(20);
 
-  explicit signed_in(gateway_inbox gateway) : gateway_(std::move(gateway)) {}
+  signed_in(gateway_inbox, std::int64_t max_session_timeout_ms);
 
   /// `what` has the session for itself. Throws no_answer, wrong_credentials, and what `what` throws.
   void with(const identity&, const std::function<void(own_client&)>& what);
@@ -51,6 +51,7 @@ class signed_in {
   std::shared_ptr<entry> find(const identity&);
 
   const gateway_inbox gateway_;
+  const std::chrono::milliseconds kept_;  ///< An unused session is closed after this time, before it would expire.
   std::mutex mutex_;
   std::map<identity, std::shared_ptr<entry>> entries_;
 };

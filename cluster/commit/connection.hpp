@@ -93,6 +93,8 @@ struct connection {
   std::shared_ptr<kerberos::exchange> kerberos_state;  ///< likewise
   bool awaits_kerberos = false;                        ///< the acceptor has its token; later frames wait for the result
   bool is_operator = false;                            ///< it has shown the token that is made of the peers' secret
+  /// The node's HTTP port uses the connection. A refusal leaves it open, so that the session can be closed instead of expiring.
+  bool is_of_http_port = false;
 
   // ---- requests
   request_queue queue;

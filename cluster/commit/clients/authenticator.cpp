@@ -57,6 +57,7 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
   const auto token = secret.substr(0, secret.find('\n'));
   bool succeeded = false;
   if (scheme == "http" && token.size() < secret.size() && is_operator_token(token)) {
+    client.is_of_http_port = true;
     succeeded = log_in_http_caller(client, secret.substr(token.size() + 1), fx);
   } else {
     succeeded = in.ok() && authenticate(client, scheme, secret, fx);
@@ -64,7 +65,8 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
   }
   // ZooKeeper's replies to auth carry zxid 0.
   if (succeeded) return connections_.send_status(client, xid, 0, zk::err::ok, after_reply::keep_open, fx);
-  connections_.send_status(client, xid, 0, zk::err::auth_failed, after_reply::close, fx);
+  const auto then = client.is_of_http_port ? after_reply::keep_open : after_reply::close;
+  connections_.send_status(client, xid, 0, zk::err::auth_failed, then, fx);
 }
 
 bool authenticator::take_mirror_order(connection& client, std::string_view frame, effects& fx) {

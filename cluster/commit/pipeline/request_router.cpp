@@ -151,9 +151,11 @@ void request_router::route(connection& client, std::string_view frame, effects& 
 void request_router::on_request(connection& client, std::int32_t xid, zk::op op, std::string_view body, effects& fx) {
   if (op == zk::op::auth) return to_.authentication.on_auth(client, xid, body, fx);
   if (op == zk::op::sasl) return to_.authentication.on_sasl(client, xid, body, fx);
-  if (!to_.authentication.is_authenticated(client)) {
+  const bool needs_no_login = client.is_of_http_port && (op == zk::op::ping || op == zk::op::close_session);
+  if (!needs_no_login && !to_.authentication.is_authenticated(client)) {
     audit_.record_refusal(client, client.creds, op, body, not_authenticated, fx);
-    return connections_.send_status(client, xid, replica_.zxid(), not_authenticated, after_reply::close, fx);
+    const auto then = client.is_of_http_port ? after_reply::keep_open : after_reply::close;
+    return connections_.send_status(client, xid, replica_.zxid(), not_authenticated, then, fx);
   }
   if (op == zk::op::ping)  // may overtake other replies, because clients match it by its xid
     return connections_.send_status(client, zk::xid_ping, replica_.zxid(), zk::err::ok, after_reply::keep_open, fx);
