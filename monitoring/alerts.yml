@@ -1,8 +1,30 @@
 # Alert rules for Prometheus, on the metrics that nodes serve at http-port (/metrics). One ensemble is one job of Prometheus; with
-# several in one job, give each target a label and add it to every `by (job)`.
+# several in one job, give each target a label and add it to every `by (job...)`.
 groups:
   - name: troupe
     rules:
+      # The findings of `troupe status`. Every node reports those of all nodes. Some of them also have a rule of their own below.
+      - alert: TroupeFindingCritical
+        expr: max by (job, finding, node_id) (troupe_finding{severity="critical"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} has the finding {{ $labels.finding }}{{ if ne $labels.node_id "0" }} on node {{ $labels.node_id }}{{ end }}'
+          action: "`troupe status` describes the finding and prints its remedies. See docs/troubleshooting.md, Findings."
+      - alert: TroupeFindingWarning
+        expr: max by (job, finding, node_id) (troupe_finding{severity="warning"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} has the finding {{ $labels.finding }}{{ if ne $labels.node_id "0" }} on node {{ $labels.node_id }}{{ end }}'
+          action: "`troupe status` describes the finding and prints its remedies. See docs/troubleshooting.md, Findings."
+      - alert: TroupeFindingInfo
+        expr: max by (job, finding, node_id) (troupe_finding{severity="info"}) > 0
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: '{{ $labels.job }} has the finding {{ $labels.finding }}{{ if ne $labels.node_id "0" }} on node {{ $labels.node_id }}{{ end }}'
+          action: "`troupe status` describes the finding and prints its remedies. See docs/troubleshooting.md, Findings."
       - alert: TroupeNodeDown
         expr: up{job=~".*troupe.*"} == 0
         for: 1m
@@ -181,7 +203,8 @@ groups:
           summary: "{{ $labels.instance }} closed {{ $value | humanize }} connections that exceeded a limit or sent a malformed frame"
           action: "`troupe why` lists their sessions and the reasons. The server log also has the connections without a session."
       - alert: TroupeCertificateExpiring
-        expr: troupe_certificate_days_left < 14
+        # A short-lived certificate raises the alert only in the last fifth of its lifetime.
+        expr: troupe_certificate_days_left < 14 unless troupe_certificate_expiring == 0
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value }} days"
@@ -214,7 +237,7 @@ groups:
           summary: "No backup of {{ $labels.job }} has passed a restore test for two days"
           action: "Run `troupe backup verify`. If troupe_backup_verify_skipped is 1, the test does not fit into `memory`."
       - alert: TroupeCertificateEnds
-        expr: troupe_certificate_days_left < 14
+        expr: troupe_certificate_days_left < 14 unless troupe_certificate_expiring == 0
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value }} days"

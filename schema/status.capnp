@@ -150,6 +150,8 @@ struct NodeReport {
   diskPlace @68 :UInt8;
   diskVolumeBytes @69 :UInt64;  # the size that the manual advises for its tree; 0: unknown
   rivals @70 :List(UInt8);
+  certificateWarningFromS @71 :Int64;  # 0: unknown
+  warnedCertificateExpiresS @72 :Int64;
 }
 
 struct StatusMember {

@@ -100,6 +100,11 @@ double standby_lag_seconds(input in) {
   return own == nullptr || own->standby_lag_ms < 0 ? -1 : static_cast<double>(own->standby_lag_ms) / 1000;
 }
 
+std::int64_t count_findings(input in, status::severity level) {
+  const auto shown = in.stats.status.get();
+  return shown ? std::ranges::count(shown->findings, level, &status::finding::level) : 0;
+}
+
 // ---- Operations
 
 /// The NAME of the metric op_count_NAME; empty if the operation is not counted. The switch has no default, so that the
@@ -290,6 +295,10 @@ std::vector<metric> make_metric_table() {
       {"serving", kind::gauge, prometheus_only, all,
        "1 while the node has a leader or is the leader, and so serves clients",
        [](input in) { return value_of(in.has_leader()); }},
+      {"findings_critical", kind::gauge, troupe, all, "Critical findings of `troupe status`, as this node sees them",
+       [](input in) { return value_of(count_findings(in, status::severity::critical)); }, "[findings](#findings)"},
+      {"findings_warning", kind::gauge, troupe, all, "The same for warnings",
+       [](input in) { return value_of(count_findings(in, status::severity::warning)); }},
       {"leading", kind::gauge, prometheus_only, all, "1 while the node is the leader",
        [](input in) { return value_of(in.leads()); }},
       {"quorum_size", kind::gauge, zookeeper, ensemble, "Voters of the ensemble",
@@ -359,6 +368,9 @@ std::vector<metric> make_metric_table() {
       {"certificate_days_left", kind::gauge, troupe, tls,
        "Days until the first certificate of this node expires; -1: it has expired",
        [](input in) { return value_of(days_until(in.stats.certificate_ends_s)); }, "[TLS](security.md)"},
+      {"certificate_expiring", kind::gauge, troupe, tls,
+       "1 if a certificate of this node is in the last fifth of its lifetime and expires within 30 days",
+       [](input in) { return value_of(wall_clock_ms() / 1000 >= in.stats.certificate_warning_from_s); }},
       {"handshakes_refused_total", kind::counter, troupe, tls,
        "TLS handshakes refused because the client had no valid certificate or did not use TLS",
        [](input in) { return value_of(in.stats.handshakes_refused); }},

@@ -62,6 +62,8 @@ struct node_stats : commit_stats,
   // ---- TLS
   relaxed<std::uint64_t> handshakes_refused;  ///< of clients
   relaxed<std::int64_t> certificate_ends_s;   ///< the first of this node's, in seconds since 1970; 0: it has none
+  relaxed<std::int64_t> certificate_warning_from_s;    ///< when the first warning about an expiry begins
+  relaxed<std::int64_t> warned_certificate_expires_s;  ///< the expiry that this warning is about
   // ---- actors outside the core
   backup_stats backups;
   mirror_stats mirror;

@@ -2,9 +2,11 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <map>
 #include <string_view>
 
 #include "actors/admin/metrics.hpp"
+#include "cluster/status/ensemble_status.hpp"
 
 namespace troupe::admin {
 
@@ -95,6 +97,19 @@ std::string top_lines(std::string_view subject, const std::vector<commit::usage>
   return out;
 }
 
+/// A finding can occur several times for one node, but Prometheus rejects a repeated series. So the value is a count.
+std::string finding_lines(const node_stats& stats) {
+  const auto shown = stats.status.get();
+  if (!shown || shown->findings.empty()) return {};
+  std::map<std::string, int> counts;
+  for (const auto& one : shown->findings)
+    ++counts[fmt::format(R"(finding="{}",severity="{}",node_id="{}")", escape_label(one.id), name_of(one.level),
+                         int{one.node})];
+  auto out = help_and_type("troupe_finding", "gauge", "The findings of `troupe status`; node_id 0 is the ensemble");
+  for (const auto& [labels, count] : counts) out += fmt::format("troupe_finding{{{}}} {}\n", labels, count);
+  return out;
+}
+
 }  // namespace
 
 std::string prometheus_text(const node_view& node) {
@@ -112,6 +127,7 @@ std::string prometheus_text(const node_view& node) {
   }
   for (const auto& row : total_metric_table()) out += total_lines(row, node.stats);
   for (const auto& row : request_type_metric_table()) out += request_type_lines(row, node.stats);
+  out += finding_lines(node.stats);
   const auto tenants = node.stats.tenants.get();
   out += top_lines("client", tenants->for_anybody.clients, *tenants);
   out += top_lines("path", tenants->for_anybody.paths, *tenants);

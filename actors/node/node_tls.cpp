@@ -21,7 +21,11 @@ node_tls::node_tls(const node_config& c, node_stats& stats, audit::trail* audit)
   if (c.http_port != 0 && c.http_tls) of_http_ = make("TLS for HTTP", c.http_tls_settings(), tls::other_end::http);
   if (c.secure_metrics_port != 0) of_metrics_ = make("TLS for metrics", c.metrics_tls, tls::other_end::client);
   keeper_ = std::make_unique<tls::certificate_keeper>(
-      std::move(all), [&stats](std::int64_t first_end_s) { stats.certificate_ends_s = first_end_s; });
+      std::move(all), [&stats](const tls::expiry& first_to_expire, const tls::expiry& first_to_warn) {
+        stats.certificate_warning_from_s = first_to_warn.warning_from_s;
+        stats.warned_certificate_expires_s = first_to_warn.at_s;
+        stats.certificate_ends_s = first_to_expire.at_s;
+      });
 }
 
 void node_tls::add_hooks(reloader& reload) const {

@@ -277,6 +277,8 @@ void status_actor::add_statistics(status::node_report& report) {
   report.stalled_connections = refusals_.recent_stalls(stats.connections_stalled, env_.monotonic_ms());
   report.checkpoint_percent = static_cast<std::uint8_t>(stats.checkpoint_percent.load());
   report.certificate_expires_s = stats.certificate_ends_s;
+  report.certificate_warning_from_s = stats.certificate_warning_from_s;
+  report.warned_certificate_expires_s = stats.warned_certificate_expires_s;
   report.extensions = stats.extensions.get();
   if (!stats.backups.wanted) return;
   auto backups = stats.backups.get();

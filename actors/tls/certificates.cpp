@@ -21,7 +21,7 @@
 namespace troupe::tls {
 namespace {
 
-constexpr int warn_days_before = 30;
+constexpr int max_warning_days = 30;
 constexpr std::int64_t seconds_a_day = 24 * 3600;
 
 using certificate_list = std::vector<certificate_ptr>;
@@ -151,37 +151,46 @@ void disable_resumption(SSL_CTX* c) {
   SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_IGNORE_UNEXPECTED_EOF);
 }
 
+std::int64_t seconds_of(const ASN1_TIME* time) {
+  std::tm parts{};
+  return ASN1_TIME_to_tm(time, &parts) == 1 ? ::timegm(&parts) : 0;
+}
+
 /// A CA that has expired already is ignored if this node's chain does not need it and a valid CA remains: bundles keep such CAs.
-expiry first_expiry(certificate_list chain, const certificate_list& authorities, const settings& s) {
-  expiry first{end_of(chain.front().get()), "the certificate in " + s.certificate.string()};
-  const auto consider = [&](const certificate_ptr& ca, const std::filesystem::path& file) {
-    if (end_of(ca.get()) >= first.at_s) return;
-    const auto name = distinguished_name(*X509_get_subject_name(ca.get()));
-    first = {end_of(ca.get()), fmt::format("the CA certificate '{}' in {}", name, file.string())};
+void add_expiries(certificate_list chain, const certificate_list& authorities, const settings& s,
+                  std::vector<expiry>& to) {
+  const auto add = [&](const certificate_ptr& certificate, std::string what) {
+    const auto end_s = end_of(certificate.get());
+    const auto lifetime_s = end_s - seconds_of(X509_get0_notBefore(certificate.get()));
+    to.push_back({end_s, end_s - expiry_warning_period_s(lifetime_s), std::move(what)});
   };
-  for (const auto& one : chain) consider(one, s.certificate);
+  const auto add_ca = [&](const certificate_ptr& ca, const std::filesystem::path& file) {
+    const auto name = distinguished_name(*X509_get_subject_name(ca.get()));
+    add(ca, fmt::format("the CA certificate '{}' in {}", name, file.string()));
+  };
+  add(chain.front(), "the certificate in " + s.certificate.string());
+  const auto presented = chain.size();
   complete_chain(chain, authorities);
-  for (const auto& one : chain) consider(one, s.authorities);
+  for (std::size_t i = 1; i < chain.size(); ++i) add_ca(chain[i], i < presented ? s.certificate : s.authorities);
   const bool all_expired = std::all_of(authorities.begin(), authorities.end(), has_expired);
   for (const auto& one : authorities) {
-    if (all_expired || !has_expired(one)) consider(one, s.authorities);
+    if (all_expired || !has_expired(one)) add_ca(one, s.authorities);
   }
-  return first;
 }
 
 }  // namespace
 
-std::int64_t end_of(const X509* certificate) {
-  std::tm end{};
-  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? ::timegm(&end) : 0;
+std::int64_t end_of(const X509* certificate) { return seconds_of(X509_get0_notAfter(certificate)); }
+
+std::int64_t expiry_warning_period_s(std::int64_t lifetime_s) {
+  return std::clamp<std::int64_t>(lifetime_s / 5, 0, max_warning_days * seconds_a_day);
 }
 
-std::string expiry::warning() const {
-  if (at_s == 0) return {};
-  const auto left_s = at_s - std::time(nullptr);
-  if (left_s < 0) return what + " has expired: others will refuse it";
-  const auto days = left_s / seconds_a_day;
-  if (days >= warn_days_before) return {};
+std::string expiry::warning(std::int64_t now_s) const {
+  if (at_s == 0 || now_s < warning_from_s) return {};
+  if (now_s > at_s) return what + " has expired: others will refuse it";
+  const auto days = (at_s - now_s) / seconds_a_day;
+  if (days < 2) return fmt::format("{} expires in {} minutes", what, (at_s - now_s) / 60);
   return fmt::format("{} expires in {} days", what, days);
 }
 
@@ -213,10 +222,10 @@ loaded load(const settings& s, other_end who) {
     disable_resumption(c);
   }
   ERR_clear_error();
-  const auto as_server = first_expiry(own.chain, authorities, s);
-  if (who != other_end::node) return {context, as_server};
-  const auto as_client = first_expiry(presented_identity(*c, role::client).chain, authorities, s);
-  return {context, as_client.at_s < as_server.at_s ? as_client : as_server};
+  loaded result{context, {}};
+  add_expiries(own.chain, authorities, s, result.expiries);
+  if (who == other_end::node) add_expiries(presented_identity(*c, role::client).chain, authorities, s, result.expiries);
+  return result;
 }
 
 }  // namespace troupe::tls

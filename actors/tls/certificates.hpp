@@ -40,18 +40,23 @@ enum class other_end : std::uint8_t {
   http,  ///< a caller whose certificate is not trusted is served like a caller without one
 };
 
-/// Of the certificates that a port depends on, the one that expires first.
+/// When one certificate expires. Times are in seconds since 1970.
 struct expiry {
-  std::int64_t at_s = 0;  ///< in seconds since 1970
-  std::string what;       ///< for the log: "the certificate in FILE"
+  std::int64_t at_s = 0;
+  std::int64_t warning_from_s = 0;  ///< see `expiry_warning_period_s`
+  std::string what;                 ///< for the log: "the certificate in FILE"
 
   /// One line for the log if it has expired or soon will; otherwise empty.
-  std::string warning() const;
+  std::string warning(std::int64_t now_s) const;
 };
+
+/// How long before its expiry a certificate draws a warning: the last fifth of its lifetime, but at most 30 days. Tools such as
+/// cert-manager renew when a third is left, so a warning means that the renewal has failed.
+std::int64_t expiry_warning_period_s(std::int64_t lifetime_s);
 
 struct loaded {
   std::shared_ptr<SSL_CTX> context;
-  expiry expires;
+  std::vector<expiry> expiries;  ///< of the certificates that the port depends on; never empty
 };
 
 /// Throws std::runtime_error that names the file and what is wrong with it.

@@ -9,7 +9,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <limits>
+#include <ctime>
 #include <new>
 #include <utility>
 
@@ -73,9 +73,9 @@ std::shared_ptr<SSL_CTX> live_certificates::context() const {
   return now_.context;
 }
 
-std::int64_t live_certificates::ends_s() const {
+std::vector<expiry> live_certificates::expiries() const {
   std::lock_guard lock(mutex_);
-  return now_.expires.at_s;
+  return now_.expiries;
 }
 
 void live_certificates::use(loaded fresh) {
@@ -120,14 +120,13 @@ void live_certificates::reload(settings fresh) {
 }
 
 void live_certificates::remind() const {
-  std::unique_lock lock(mutex_);
-  const auto warning = now_.expires.warning();
-  const auto current = now_.context;
-  lock.unlock();
-  if (!warning.empty()) spdlog::warn(warning);
+  const auto now_s = std::time(nullptr);
+  auto due = expiries();
+  std::erase_if(due, [&](const expiry& one) { return one.warning(now_s).empty(); });
+  if (!due.empty()) spdlog::warn(std::ranges::min(due, {}, &expiry::at_s).warning(now_s));
   if (who_ != other_end::node) return;
   // Open peer connections hide this fault until the next restart. It is only a warning, because the peers may have other CAs.
-  if (const auto why = why_peers_refuse(*current); !why.empty()) {
+  if (const auto why = why_peers_refuse(*context()); !why.empty()) {
     spdlog::warn(fmt::format(
         "{}: 'peer-tls-certificate' fails verification against 'peer-tls-ca' ({}). Nodes with the same CAs will "
         "refuse new connections with this node; install a matching certificate or add its CA on all nodes",
@@ -135,8 +134,8 @@ void live_certificates::remind() const {
   }
 }
 
-certificate_keeper::certificate_keeper(list all, std::function<void(std::int64_t)> tell)
-    : all_(std::move(all)), tell_(std::move(tell)) {
+certificate_keeper::certificate_keeper(list all, observer on_checked)
+    : all_(std::move(all)), on_checked_(std::move(on_checked)) {
   if (!all_.empty()) thread_ = std::thread([this] { run(); });
 }
 
@@ -152,17 +151,24 @@ certificate_keeper::~certificate_keeper() {
 
 void certificate_keeper::run() {
   auto reminded = std::chrono::steady_clock::now();
+  std::int64_t checked_s = std::time(nullptr);
   std::unique_lock lock(mutex_);
   do {
-    auto first_end = std::numeric_limits<std::int64_t>::max();
+    const auto before_s = std::exchange(checked_s, std::time(nullptr));
+    // The daily reminder could miss the whole warning period of a short-lived certificate.
+    const auto became_due = [&](const expiry& one) {
+      return before_s < one.warning_from_s && one.warning_from_s <= checked_s;
+    };
+    std::vector<expiry> of_all;
     const bool remind = std::chrono::steady_clock::now() - reminded > remind_again;
     if (remind) reminded = std::chrono::steady_clock::now();
     for (const auto& one : all_) {
       one->look();
-      if (remind) one->remind();
-      first_end = std::min(first_end, one->ends_s());
+      const auto expiries = one->expiries();
+      if (remind || std::ranges::any_of(expiries, became_due)) one->remind();
+      of_all.insert(of_all.end(), expiries.begin(), expiries.end());
     }
-    tell_(first_end);
+    on_checked_(std::ranges::min(of_all, {}, &expiry::at_s), std::ranges::min(of_all, {}, &expiry::warning_from_s));
   } while (!over_.wait_for(lock, look_again, [this] { return is_over_; }));
 }
 

@@ -22,7 +22,7 @@ class live_certificates {
 
   // ---- from any thread
   std::shared_ptr<SSL_CTX> context() const;
-  std::int64_t ends_s() const;
+  std::vector<expiry> expiries() const;
   /// Takes over files that have changed, if they fit each other; else the former ones stay in use, and the log says why.
   void look();
   /// Loads these files now, and watches them from now on. Throws as `load` does, and then changes nothing.
@@ -50,8 +50,10 @@ class live_certificates {
 class certificate_keeper {
  public:
   using list = std::vector<std::shared_ptr<live_certificates>>;
-  /// `tell`: on that thread, when the first of them ends, in seconds since 1970.
-  certificate_keeper(list, std::function<void(std::int64_t)> tell);
+  /// Gets the certificate that expires first, and the one whose warning begins first. They differ if their lifetimes do.
+  using observer = std::function<void(const expiry& first_to_expire, const expiry& first_to_warn)>;
+  /// The observer is called on that thread.
+  certificate_keeper(list, observer);
   ~certificate_keeper();
   certificate_keeper(const certificate_keeper&) = delete;
   certificate_keeper& operator=(const certificate_keeper&) = delete;
@@ -60,7 +62,7 @@ class certificate_keeper {
   void run();
 
   const list all_;
-  const std::function<void(std::int64_t)> tell_;
+  const observer on_checked_;
   std::mutex mutex_;
   std::condition_variable over_;
   bool is_over_ = false;  ///< guarded by it

@@ -311,6 +311,8 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setCheckpointStalled(from.checkpoint_stalled);
   to.setCheckpointPercent(from.checkpoint_percent);
   to.setCertificateExpiresS(from.certificate_expires_s);
+  to.setCertificateWarningFromS(from.certificate_warning_from_s);
+  to.setWarnedCertificateExpiresS(from.warned_certificate_expires_s);
   if (from.extensions) write_extensions(to, *from.extensions);
   if (from.backups) write(to.initBackups(), *from.backups);
 }
@@ -342,6 +344,8 @@ node_report read(wire::NodeReport::Reader from) {
   to.checkpoint_stalled = from.getCheckpointStalled();
   to.checkpoint_percent = from.getCheckpointPercent();
   to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);
+  to.certificate_warning_from_s = std::min(read_amount(from.getCertificateWarningFromS()), year_10000_s);
+  to.warned_certificate_expires_s = std::min(read_amount(from.getWarnedCertificateExpiresS()), year_10000_s);
   if (from.hasExtensions()) to.extensions = read(from.getExtensions());
   if (from.hasBackups()) to.backups = read(from.getBackups());
   return to;

@@ -161,6 +161,9 @@ struct node_report {
   traffic_rates rates{};
   health::node_health health{};
   std::int64_t certificate_expires_s = 0;  ///< the earliest of its certificates, since 1970; 0: it has none
+  /// When the first warning about an expiry begins, which depends on the certificate's lifetime. Releases up to 0.8 send 0.
+  std::int64_t certificate_warning_from_s = 0;
+  std::int64_t warned_certificate_expires_s = 0;  ///< the expiry that this warning is about
 
   std::optional<backup::status> backups{};  ///< nothing: it lacks the key `backup`
 

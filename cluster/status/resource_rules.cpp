@@ -1,5 +1,7 @@
 /// Findings about the disk and the certificates of each node.
 
+#include <optional>
+
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/rules.hpp"
@@ -9,7 +11,18 @@ namespace troupe::status {
 
 namespace {
 
+/// For a node of release 0.8 or earlier, which does not report when its warning begins.
 constexpr std::int64_t certificate_warning_ms = std::int64_t{30} * 24 * 3600 * 1000;
+
+/// The time until the expiry of the certificate that draws a warning, if one does.
+std::optional<std::int64_t> certificate_left_ms(const node_report& report, std::int64_t now_ms) {
+  if (report.certificate_expires_s == 0) return std::nullopt;
+  const auto first_left_ms = report.certificate_expires_s * 1000 - now_ms;
+  const bool knows_warning = report.certificate_warning_from_s != 0;
+  if (first_left_ms <= 0 || (!knows_warning && first_left_ms < certificate_warning_ms)) return first_left_ms;
+  if (!knows_warning || now_ms < report.certificate_warning_from_s * 1000) return std::nullopt;
+  return report.warned_certificate_expires_s * 1000 - now_ms;
+}
 
 std::string shortage_text(const node_report& report) {
   using kind = health::disk_shortage::kind;
@@ -137,9 +150,8 @@ void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
     if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(view, report));
     if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(view, report));
     if (!report.checkpoint_stalled && report.checkpoint_percent != 0) out.push_back(running_checkpoint(report));
-    const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
-    if (report.certificate_expires_s != 0 && left_ms < certificate_warning_ms)
-      out.push_back(expiring_certificate(report, node, left_ms));
+    if (const auto left_ms = certificate_left_ms(report, view.now_ms))
+      out.push_back(expiring_certificate(report, node, *left_ms));
   }
 }
 

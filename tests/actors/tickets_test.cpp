@@ -75,6 +75,17 @@ struct ensemble {
 
 }  // namespace
 
+TEST_CASE("a certificate draws a warning in the last fifth of its lifetime, and for at most 30 days") {
+  constexpr std::int64_t day_s = 24 * 3600;
+  CHECK(tls::expiry_warning_period_s(20 * day_s) == 4 * day_s);
+  CHECK(tls::expiry_warning_period_s(3650 * day_s) == 30 * day_s);
+  const tls::expiry one{20 * day_s, 16 * day_s, "it"};
+  CHECK(one.warning(16 * day_s - 1).empty());
+  CHECK(one.warning(16 * day_s) == "it expires in 4 days");
+  CHECK(one.warning(20 * day_s - 600) == "it expires in 10 minutes");
+  CHECK(one.warning(20 * day_s + 1).starts_with("it has expired"));
+}
+
 TEST_CASE("a session is taken up at each node with the same secret, by whom it was begun") {
   const ensemble e;
   const auto client = e.client();

@@ -19,6 +19,7 @@ import urllib.error
 import urllib.request
 
 import harness
+from aged_certificates import reissue
 from harness import PATIENCE_S, wait_until
 from slow_proxy import put_proxy_between
 from status_reads import wait_for_finding, wait_for_status
@@ -389,9 +390,20 @@ class Resources(FindingTest):
     def test_a_certificate_that_expires_soon_is_renewed_and_status_works_over_tls(self):
         certificates = self.dir / "certs"
         harness.run("certs", "--dir=%s" % certificates, "--days=5", "127.0.0.1")
+        pem = certificates / "127.0.0.1.pem"
+        key = re.search(r"(?s)-----BEGIN PRIVATE KEY.*END PRIVATE KEY-----\n", pem.read_text())[0]
+        aged = reissue(pem, certificates / "ca.pem", certificates / "ca.key", days_old=55, days_left=5) + key
         port = harness.free_ports(1)
         self.start(1, secure_client_port=port, tls_certificate='"%s/127.0.0.1.pem"' % certificates)
+        metrics = self.ensemble.http_metrics(1)
+        series = 'troupe_finding{finding="certificate-expiring",severity="warning",node_id="1"}'
+        metrics.wait_for("troupe_certificate_days_left", equal=4)
+        fresh = self.ensemble.fresh_metrics(1, metrics)
+        self.assertEqual((fresh["troupe_certificate_expiring"], fresh.get(series)), (0, None))
+        pem.write_text(aged)
         finding = self.wait_for_finding("certificate-expiring", "expires in 4 days")
+        for name in series, "troupe_findings_warning", "troupe_certificate_expiring":
+            metrics.wait_for(name, at_least=1)
         over_tls = self.status("--server=127.0.0.1:%d" % port, "--tls-ca=%s/ca.pem" % certificates)
         self.assertIn(finding, over_tls["findings"])
         self.run_remedy(finding)

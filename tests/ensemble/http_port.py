@@ -23,7 +23,7 @@ SOURCE = os.environ.get("TROUPE_SOURCE", os.path.join(os.path.dirname(os.path.ab
 CONSOLE = "/console/api/"
 # What an expression may have beside names of numbers.
 PROMQL = {"by", "or", "sum", "max", "min", "rate", "increase", "scalar", "job", "__name__", "__rate_interval", "up", "label_values",
-          "max_over_time", "unless", "on"}
+          "max_over_time", "unless", "on", "finding", "node_id", "severity"}
 
 
 @harness.needs_processes
@@ -93,7 +93,9 @@ class HttpPort(harness.EnsembleTest):
                  for name in self.ensemble.fresh_metrics(node, self.ensemble.http_metrics(node))}
         known |= {"troupe_mirror_" + name for name in ("active", "in_sync", "in_doubt", "digest_differs", "zookeeper_is_back")}  # of nodes with the key `mirror`
         known.add("troupe_request_type_timeouts_total")  # of nodes that have request types: these do
-        known |= {"troupe_certificate_days_left", "troupe_handshakes_refused_total"}  # of nodes that speak TLS: tools/secure_port.py
+        # Of nodes that speak TLS: tools/certificates.py.
+        known |= {"troupe_certificate_days_left", "troupe_certificate_expiring", "troupe_handshakes_refused_total"}
+        known.add("troupe_finding")  # while there is one: findings.py
         with open(SOURCE + "/monitoring/alerts.yml") as f:
             expressions = re.findall(r"(?m)^\s+expr: (.*)$", f.read())
         with open(SOURCE + "/monitoring/dashboard.json") as f:
@@ -487,6 +489,26 @@ class OnlyForThoseWhoSignIn(harness.EnsembleTest):
         for question in ("znode", "children", "changes"):
             self.assertIn("requires authentication", self.json(CONSOLE + question, path="/", status=403)["error"])
             self.json(CONSOLE + question, path="/", user="ann:apple")
+
+
+class RefusedVisitors(harness.EnsembleTest):
+    size = 1
+    processes = True
+    ask, json = HttpPort.ask, HttpPort.json
+
+    @classmethod
+    def setUpClass(cls):
+        users = os.path.join(SOURCE, "tests/ensemble/actor_sasl.jaas")
+        cls.settings = {"enforce-auth-schemes": '["sasl"]', "sasl-users": f'"{users}"', "max-session-timeout": "10s"}
+        super().setUpClass()
+
+    def test_they_leave_no_session_to_expire(self):
+        self.json(CONSOLE + "znode", path="/", user="ann:wrong", status=403)
+        for _ in range(2):
+            self.assertIn("requires authentication", self.json(CONSOLE + "znode", path="/", status=403)["error"])
+        self.ensemble.fresh_metrics(1)
+        self.ensemble.wait_for_metric(1, "global_sessions", equal=0)
+        self.assertEqual(self.ensemble.fresh_metrics(1)["stale_sessions_expired"], 0)
 
 
 if __name__ == "__main__":

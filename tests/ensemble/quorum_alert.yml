@@ -72,3 +72,43 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{job="held"}', value: 1}
+  # Several nodes report the same finding, which raises one alert. A finding that passes within minutes raises none.
+  - interval: 1m
+    input_series:
+      - {series: 'troupe_finding{job="t", instance="a", finding="no-fault-tolerance", severity="warning", node_id="0"}', values: "1x70"}
+      - {series: 'troupe_finding{job="t", instance="b", finding="no-fault-tolerance", severity="warning", node_id="0"}', values: "1x70"}
+      - {series: 'troupe_finding{job="t", instance="a", finding="node-down", severity="warning", node_id="3"}', values: "_x4 1x3 stale"}
+      - {series: 'troupe_finding{job="t", instance="a", finding="disk-low", severity="critical", node_id="2"}', values: "1x70"}
+      - {series: 'troupe_finding{job="t", instance="a", finding="mixed-releases", severity="info", node_id="0"}', values: "1x70"}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: TroupeFindingWarning
+        exp_alerts:
+          - exp_labels: {job: t, finding: no-fault-tolerance, node_id: "0", severity: warning}
+            exp_annotations:
+              summary: t has the finding no-fault-tolerance
+              action: &action "`troupe status` describes the finding and prints its remedies. See docs/troubleshooting.md, Findings."
+      - eval_time: 3m
+        alertname: TroupeFindingCritical
+        exp_alerts:
+          - exp_labels: {job: t, finding: disk-low, node_id: "2", severity: critical}
+            exp_annotations: {summary: t has the finding disk-low on node 2, action: *action}
+      - eval_time: 61m
+        alertname: TroupeFindingInfo
+        exp_alerts:
+          - exp_labels: {job: t, finding: mixed-releases, node_id: "0", severity: info}
+            exp_annotations: {summary: t has the finding mixed-releases, action: *action}
+  # Releases up to 0.8 have no troupe_certificate_expiring.
+  - interval: 1m
+    input_series:
+      - {series: 'troupe_certificate_days_left{job="short-lived"}', values: "6x5"}
+      - {series: 'troupe_certificate_expiring{job="short-lived"}', values: "0x5"}
+      - {series: 'troupe_certificate_days_left{job="expiring"}', values: "6x5"}
+      - {series: 'troupe_certificate_expiring{job="expiring"}', values: "1x5"}
+      - {series: 'troupe_certificate_days_left{job="earlier-release"}', values: "6x5"}
+    promql_expr_test:
+      - expr: sum by (job) (ALERTS{alertname="TroupeCertificateExpiring", alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{job="expiring"}', value: 1}
+          - {labels: '{job="earlier-release"}', value: 1}

@@ -1,13 +1,16 @@
 """Key stores, chains of CAs, renewal, and the certificates of `troupe certs`."""
 import os
+import re
 import shutil
 import socket
 import ssl
+import stat
 import subprocess
 import unittest
 import urllib.request
 
 import harness
+from aged_certificates import reissue
 from single_node import SingleNodeTest
 
 PASSWORD = "change it"
@@ -254,6 +257,7 @@ class Trust(CertificateTest):
 
     def test_the_expiry_of_cas_is_watched(self):
         self.make("brief", "root", CA, days=3)
+        (self.dir / "brief.crt").write_text(reissue(*(self.dir / name for name in ("brief.pem", "root.crt", "root.key")), 57, 3))
         self.make("long", "brief")
         self.join("chain.pem", "long.crt", "brief.crt", "long.key")
         for settings in self.with_tls("chain.pem"), self.with_tls("node.pem", 'tls-ca = "brief.crt"'):
@@ -261,6 +265,33 @@ class Trust(CertificateTest):
             self.assertIn(self.page().wait_for("troupe_certificate_days_left", above=0), (2, 3))
             self.wait_for_line("the CA certificate 'CN=brief' in ")
             self.stop()
+
+    def test_a_warning_begins_while_the_node_runs(self):
+        # The warning period is a fifth of 100 hours, so it begins in three seconds.
+        left_days = 20 / 24 + 3 / 86400
+        self.write(reissue(*(self.dir / name for name in ("node.pem", "issuing.crt", "issuing.key")), 100 / 24 - left_days, left_days), "node.crt")
+        self.join("node.pem", "node.crt", "node.key")
+        self.start(self.with_tls("node.pem"))
+        self.wait_for_line(re.compile(r"the certificate in \S+/node.pem expires in 1\d\d\d minutes"))
+
+    def test_secret_files_that_all_users_can_read_draw_a_warning(self):
+        self.write("a secret of the ensemble", "secret")
+        self.write('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="secret"; };', "jaas")
+        settings = self.with_tls("node.crt", 'tls-key = "node.key"\ntls-ca = "issuing.crt"\npeer-secret = "secret"\nsasl-users = "jaas"')
+
+        def exposed(directory_mode, file_mode):
+            self.dir.chmod(directory_mode)
+            for name in "node.key", "secret", "jaas":
+                (self.dir / name).chmod(file_mode)
+            self.start(settings)  # It waits for a later line of the log.
+            self.stop()
+            return sorted(re.findall(r"([\w.]+) holds .*all users of this machine can read it", self.log_file.read_text()))
+
+        if not all(parent.stat().st_mode & stat.S_IXOTH for parent in self.dir.parents):
+            self.skipTest("other users cannot enter the temporary directory")
+        self.assertEqual(exposed(0o755, 0o644), ["jaas", "node.key", "secret"])
+        self.assertEqual(exposed(0o755, 0o440), [])  # as the Helm chart mounts them
+        self.assertEqual(exposed(0o750, 0o644), [])
 
     def test_a_tcp_health_check_is_not_a_refused_handshake(self):
         self.start(self.with_tls("node.pem", f"http-port = {self.http}"))

@@ -644,6 +644,20 @@ TEST_CASE("disks, memory and certificates are reported for their node, the grave
   CHECK(s.first().id == "certificate-expiring");
 }
 
+TEST_CASE("a certificate draws a warning from the time that its node reports, and is critical once it has expired") {
+  scene s;
+  auto& report = s.report(1);
+  report.certificate_expires_s = today_s + day_s;
+  report.warned_certificate_expires_s = today_s + 20 * day_s;  // a CA, which lives longer
+  report.certificate_warning_from_s = today_s + 1;
+  CHECK(s.ids().empty());
+  report.certificate_warning_from_s = today_s;
+  CHECK(s.first().level == severity::warning);
+  CHECK(s.first().summary == "a certificate of node 1 expires in 20 days");
+  report.certificate_expires_s = today_s;
+  CHECK(s.first().level == severity::critical);
+}
+
 TEST_CASE("a member that is down is reported if the tree fills its memory") {
   scene s;
   s.stop(2);
