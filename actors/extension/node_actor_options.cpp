@@ -13,12 +13,17 @@ std::string option_text(const named_actor_config& actor, const std::string& key)
   return found == actor.options.end() ? "" : found->second.text;
 }
 
+std::string x509_subject_of(const std::string& identity) {
+  constexpr std::string_view prefix = "x509:";
+  return identity.starts_with(prefix) ? identity.substr(prefix.size()) : "";
+}
+
 void add_identity(const std::string& identity, const std::filesystem::path& password_file, client::options& to) {
-  if (identity == "anonymous") return;
+  if (identity == "anonymous" || !x509_subject_of(identity).empty()) return;
   const bool is_digest = identity.starts_with("digest:");
   const auto user = identity.substr(identity.find(':') + 1);
   if ((!is_digest && !identity.starts_with("sasl:")) || user.empty() || user.find(':') != user.npos)
-    throw std::runtime_error(R"(client-identity must be "anonymous", "digest:USER" or "sasl:USER")");
+    throw std::runtime_error(R"(client-identity must be "anonymous", "digest:USER", "sasl:USER" or "x509:SUBJECT")");
   if (password_file.empty())
     throw std::runtime_error("the client-identity " + identity + " needs a client-password-file");
   const auto password = password_text(read_secret_file(password_file));
@@ -51,7 +56,8 @@ node_actor_options read_node_actor_options(const node_config& config, const name
     const auto leader_only = option_text(actor, "leader-only");
     if (!leader_only.empty() && leader_only != "true" && leader_only != "false")
       throw std::runtime_error("leader-only must be true or false, not " + leader_only);
-    return {is_leader_only(actor), client_options_of(config, actor)};
+    return {is_leader_only(actor), client_options_of(config, actor),
+            x509_subject_of(option_text(actor, "client-identity"))};
   } catch (const std::runtime_error& e) {
     throw std::runtime_error("actors: '" + actor.name + "': " + e.what());
   }

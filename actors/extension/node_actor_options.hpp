@@ -11,6 +11,7 @@ namespace troupe {
 struct node_actor_options {
   bool leader_only = false;
   std::optional<client::options> client;
+  std::string x509_subject{};  ///< of a `client-identity` of the scheme x509; otherwise empty
 };
 
 bool is_leader_only(const named_actor_config&);

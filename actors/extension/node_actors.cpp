@@ -114,7 +114,7 @@ void node_actors::on_down(one& a, const caf::error& reason) {
 
 void node_actors::open_client(one& a) {
   if (!clients_) clients_.emplace(home_system());
-  a.client = clients_->spawn(*a.options.client, settings_.connect);
+  a.client = clients_->spawn(*a.options.client, std::bind_front(settings_.connect, a.options.x509_subject));
   home_system().registry().put(a.client.id(), a.client);  // The registry drops an actor when it exits.
   a.setup.options[client_id_option] = std::to_string(a.client.id());
 }

@@ -6,6 +6,7 @@
 /// Invariant: what an in-node actor does ends neither this nor the node.
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 
@@ -24,7 +25,9 @@ struct node_actors_settings {
   std::chrono::milliseconds answer_time{10'000};
   std::size_t max_questions = 256;  ///< that one actor has not answered
   extension_board* board = nullptr;
-  client::socket_source connect{};  ///< to this node, for the actors with a `client-identity`
+  /// Connects the client of an actor to this node, as client::socket_source does. The connection has the identity x509:`subject`,
+  /// unless that is empty.
+  std::function<int(const std::string& subject)> connect{};
 };
 
 struct node_actors_recipients {

@@ -108,11 +108,13 @@ std::vector<std::string> ips_of(const endpoint& where) {
 
 /// Connects the clients of custom actors without a port. ACLs of the scheme ip and limits see the address that a TCP connection from
 /// this machine to `actor-address` would have.
-client::socket_source private_connections(const node_config& config, const gateway_inbox& actor_gateway) {
+auto private_connections(const node_config& config, const gateway_inbox& actor_gateway) {
   const bool is_wildcard = config.actor_address == "0.0.0.0" || config.actor_address == "::";
   const auto ips = is_wildcard ? std::vector<std::string>{} : ips_of({config.actor_address, config.actor_port});
   const io::peer_name from{ips.empty() ? "127.0.0.1" : ips.front(), 0};
-  return [actor_gateway, from] { return gateway::connect_in_process(actor_gateway, from, {}).release(); };
+  return [actor_gateway, from](const std::string& subject) {
+    return gateway::connect_in_process(actor_gateway, from, subject).release();
+  };
 }
 
 /// The actors are there, some on threads of their own, and only a supervisor that is told ends them: the actor system would wait

@@ -66,12 +66,13 @@ class Tools(harness.EnsembleTest):
 class WithoutActorPort(harness.EnsembleTest):
     size = 1
     processes = True
-    settings = {**Tools.settings, "actor-port": 0, "audit": '"log"', "enforce-auth-schemes": '["digest"]'}
+    settings = {"plugins": Tools.settings["plugins"], "actor-port": 0, "audit": '"log"', "enforce-auth-schemes": '["digest", "x509"]',
+                "actors": '[{name="it", type="test.reporter", client-identity="x509:CN=ann"}]'}
 
     def test_the_client_of_an_actor_needs_no_port(self):
         client = self.client(auth_data=[("digest", "bob:secret")])
         harness.wait_until(lambda: client.exists("/it-1"), "the actor has created its znode")
-        self.ensemble.server_log().wait_for(re.compile(r"user=\S*ann\S*\s+ip=127.0.0.1\s+operation=create\s+znode=/it-1"))
+        self.ensemble.server_log().wait_for(re.compile(r"user=\S*CN=ann\S*\s+ip=127.0.0.1\s+operation=create\s+znode=/it-1"))
 
 
 if __name__ == "__main__":
