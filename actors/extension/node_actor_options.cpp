@@ -13,12 +13,17 @@ std::string option_text(const named_actor_config& actor, const std::string& key)
   return found == actor.options.end() ? "" : found->second.text;
 }
 
+std::string x509_subject_of(const std::string& identity) {
+  constexpr std::string_view prefix = "x509:";
+  return identity.starts_with(prefix) ? identity.substr(prefix.size()) : "";
+}
+
 void add_identity(const std::string& identity, const std::filesystem::path& password_file, client::options& to) {
-  if (identity == "anonymous") return;
+  if (identity == "anonymous" || !x509_subject_of(identity).empty()) return;
   const bool is_digest = identity.starts_with("digest:");
   const auto user = identity.substr(identity.find(':') + 1);
   if ((!is_digest && !identity.starts_with("sasl:")) || user.empty() || user.find(':') != user.npos)
-    throw std::runtime_error(R"(client-identity must be "anonymous", "digest:USER" or "sasl:USER")");
+    throw std::runtime_error(R"(client-identity must be "anonymous", "digest:USER", "sasl:USER" or "x509:SUBJECT")");
   if (password_file.empty())
     throw std::runtime_error("the client-identity " + identity + " needs a client-password-file");
   const auto password = password_text(read_secret_file(password_file));
@@ -32,11 +37,7 @@ std::optional<client::options> client_options_of(const node_config& config, cons
   const auto identity = option_text(actor, "client-identity");
   const auto password_file = option_text(actor, "client-password-file");
   if (identity.empty()) return std::nullopt;
-  if (config.actor_port == 0)
-    throw std::runtime_error("client-identity needs the node's actor-port, which is disabled: set actor-port");
-  const bool listens_everywhere = config.actor_address == "0.0.0.0" || config.actor_address == "::";
   client::options out;
-  out.nodes = {endpoint{listens_everywhere ? "127.0.0.1" : config.actor_address, config.actor_port}.text()};
   out.log = [name = actor.name](std::string_view line) {
     spdlog::info(fmt::format("the client of actor '{}': {}", name, line));
   };
@@ -48,12 +49,15 @@ std::optional<client::options> client_options_of(const node_config& config, cons
 
 bool is_leader_only(const named_actor_config& actor) { return option_text(actor, "leader-only") == "true"; }
 
+bool has_client(const named_actor_config& actor) { return !option_text(actor, "client-identity").empty(); }
+
 node_actor_options read_node_actor_options(const node_config& config, const named_actor_config& actor) {
   try {
     const auto leader_only = option_text(actor, "leader-only");
     if (!leader_only.empty() && leader_only != "true" && leader_only != "false")
       throw std::runtime_error("leader-only must be true or false, not " + leader_only);
-    return {is_leader_only(actor), client_options_of(config, actor)};
+    return {is_leader_only(actor), client_options_of(config, actor),
+            x509_subject_of(option_text(actor, "client-identity"))};
   } catch (const std::runtime_error& e) {
     throw std::runtime_error("actors: '" + actor.name + "': " + e.what());
   }

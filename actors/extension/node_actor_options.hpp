@@ -11,9 +11,11 @@ namespace troupe {
 struct node_actor_options {
   bool leader_only = false;
   std::optional<client::options> client;
+  std::string x509_subject{};  ///< of a `client-identity` of the scheme x509; otherwise empty
 };
 
 bool is_leader_only(const named_actor_config&);
+bool has_client(const named_actor_config&);
 
 /// Reads the password file. Throws std::runtime_error, which names the actor and the option.
 node_actor_options read_node_actor_options(const node_config&, const named_actor_config&);
