@@ -3,10 +3,13 @@
 
     plant.py check              each plant still applies to the sources (ctest -R bugs/plants)
     plant.py copy DIRECTORY     makes the copy, a tree that builds by itself, or renews what changed in it
+    plant.py scripts PROGRAM    each bug that names a script fails that script in PROGRAM, the copy's test_scripts
 """
 
+import os
 import pathlib
 import shutil
+import subprocess
 import sys
 import tomllib
 
@@ -90,9 +93,42 @@ def copy(to, changed, generated):
                 file.unlink()
 
 
+def scripts_by_bug():
+    described = {bug.stem: tomllib.loads(bug.read_text()) for bug in sorted(bugs.glob("*.toml"))}
+    return {name: what["script"] for name, what in described.items() if "script" in what}
+
+
+def missing_scripts():
+    text = "".join(file.read_text() for file in (root / "tests/simulator/scripts").glob("*.cpp"))
+    return ["tests/bugs/planted/%s.toml: no script has the title '%s'" % (name, title)
+            for name, title in scripts_by_bug().items() if not places_of('SCRIPT("%s"' % title, text)]
+
+
+def run_scripts(program):
+    """A script finds a bug if it fails with the bug and passes without it."""
+    def fails(title, environment):
+        command = [program, "--test-case=" + title.replace(",", "?")]  # A comma would separate two filters.
+        return subprocess.run(command, env={**os.environ, **environment}, capture_output=True).returncode != 0
+
+    problems = []
+    for name, title in scripts_by_bug().items():
+        if fails(title, {}):
+            problems.append("the script '%s' fails without a planted bug" % title)
+        elif fails(title, {"TROUPE_PLANTED_BUG": name}):
+            print("%s is found by the script '%s'" % (name, title))
+        else:
+            problems.append("%s is not found by the script '%s'" % (name, title))
+    if problems:
+        sys.exit("\n".join(problems))
+
+
 def main(arguments):
-    if arguments != ["check"] and (len(arguments) != 2 or arguments[0] != "copy"):
+    if arguments != ["check"] and (len(arguments) != 2 or arguments[0] not in ("copy", "scripts")):
         sys.exit(__doc__)
+    if missing := missing_scripts():
+        sys.exit("\n".join(missing))
+    if arguments[0] == "scripts":
+        return run_scripts(arguments[1])
     sources, problems = planted_sources()
     if problems:
         sys.exit("\n\n".join(problems) + "\n\nThe source has changed where a bug is planted: say in the bug's file where "
