@@ -35,7 +35,9 @@ void grow_unused_machine(script& s) {
 SCRIPT("a single node grows by a machine that has listed only itself", .voters = 1, .members_from_file = true) {
   run_node_1_alone(s, lone_file::with_own_line);
   run_node_3_alone(s, lone_file::with_own_line);
-  s.restart({1, 3, 2});
+  s.restart({1, 3});
+  s.expect_in_sync({1, 3});  // Before that, node 2 could follow node 3 and then need a resync.
+  s.start(2);
   expect_three_voters(s);
 }
 
@@ -69,10 +71,11 @@ SCRIPT("the status names the resync for an unused machine that meets the single 
   grow_unused_machine(s);
   s.expect("node 2 votes", [&] { return s.at(2).zab->members().votes(2); });
   s.reload(1);
+  s.disconnect(2, 3);
   s.connect(1, 3);
-  s.expect_in_sync({1, 3});
   s.expect("node 3 votes", [&] { return s.at(1).zab->members().votes(3); });
-  s.connect(1, 2);
+  s.expect_in_sync({1, 3});
+  s.connect(2, {1, 3});
   s.expect_no_service(2);
   s.expect_remedy(2, "no-quorum", "/resync");
   s.stop(2);
