@@ -67,10 +67,10 @@ backup_process::~backup_process() {
   while (!is_reaped_ && !reap()) {
     if (std::chrono::steady_clock::now() > deadline) {
       spdlog::warn(
-          fmt::format("backup: stopping before the backup process {} has ended; wait for its end before you copy the "
-                      "data directory",
+          fmt::format("backup: stopping before the backup process {} has ended, so it is killed; the next start "
+                      "removes its temporary files",
                       id_));
-      return;
+      return;  // The destructor of `guard_` kills it.
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(2));
   }

@@ -331,7 +331,8 @@ class GracefulStop(ScheduledBackups):
         worker = self.backup_process()
         os.kill(worker, signal.SIGSTOP)
         self.stop(1)
-        self.assertIn(f"stopping before the backup process {worker} has ended", self.ensemble.server_log().flushed())
+        self.assertIn(f"stopping before the backup process {worker} has ended, so it is killed", self.ensemble.server_log().flushed())
+        self.wait_until("the end of the backup process", lambda: not harness.alive(worker))
 
 
 class Commands(ScheduledBackups):
