@@ -1,6 +1,6 @@
 #pragma once
-/// The small files of the data directory that the core actors write. Each file has one writing actor, which alone gets the interface
-/// for it, so no write needs a lock. tests/structure/isolation.py enforces that. A failed write throws, and so stops the node.
+/// The small files of the data directory that the core actors write. Only one actor gets the interface that writes a file, so no write
+/// needs a lock. tests/structure/isolation.py enforces that. A failed write throws, which stops the node.
 
 #include <memory>
 #include <string>
@@ -13,17 +13,18 @@
 
 namespace troupe::actors {
 
-/// The next start reads these files together with the transaction log, so they must keep their order with its writes.
+/// The next start reads these files together with the transaction log, so one actor orders the writes of both.
 class log_writer_files {
  public:
   virtual ~log_writer_files() = default;
   virtual void store_members(const zab::membership&) = 0;
-  /// The node has entered its first epoch since its start, so it is not new any more, nor are its files an older copy.
+  /// The node has entered its first epoch since its start. Removes the marker `new`. If the data directory was a copy, it counts as
+  /// the original from now on.
   virtual void store_first_epoch(zab::instance_id) = 0;
   /// The durable zxid of each voter.
   virtual void store_reached(const std::vector<zab::reach>&) = 0;
   virtual void store_memories(const std::vector<health::member_memory>&) = 0;
-  /// By this fingerprint the next start detects an edit of `members` in the configuration file.
+  /// The next start uses this fingerprint to detect an edit of `members` in the configuration file.
   virtual void store_listed_fingerprint(const std::string&) = 0;
   /// The next start sets the data aside.
   virtual void request_resync() = 0;
@@ -55,7 +56,7 @@ class commit_files {
 class supervisor_files {
  public:
   virtual ~supervisor_files() = default;
-  /// The node stops because of its data, which the next start has to repair.
+  /// Records that the node stops because of corrupt data, so that the next start repairs the data.
   virtual void store_damage(persistence::damage) = 0;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 /// The node's end of one backup process (backup_service.hpp). Only the destructor waits for the process. If the node dies,
-/// the kernel kills the process, so that it never changes the data directory of a node that has gone.
+/// the kernel kills the process, so that the process cannot change the data directory afterwards.
 
 #include <sys/types.h>
 

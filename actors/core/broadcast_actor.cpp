@@ -281,7 +281,7 @@ void broadcast_actor::stop_node() {
   const auto damage = e.set_aside ? persistence::damage::beyond_mending : persistence::damage::none;
   msg::give_up_data last{.reason = {.why = *e.fatal, .damage = damage, .restarts = e.resyncs, .cause = e.fatal_cause},
                          .resyncs = e.resyncs};
-  // The next start must know that there are others to fetch the data from.
+  // The next start needs the members, because it copies the data from them.
   if (e.set_aside) last.members = std::move(e.members);
   e.clear();
   if (!last.members && !last.resyncs) return to_.supervisor.send(std::move(last.reason));

@@ -96,7 +96,7 @@ class broadcast_actor : public isolated_actor<broadcast_inbox, broadcast_recipie
   other_nodes::view others_;
   zxid_t durable_commit_;           ///< the highest commit point so far; backups may read the log up to it
   std::int64_t report_due_ms_ = 0;  ///< to the status actor; 0: with the next effects
-  bool has_given_up_data_ = false;  ///< the node is about to stop, and ZAB has no effects any more
+  bool has_given_up_data_ = false;  ///< the node is about to stop, so the effects of ZAB are dropped
   zab::proposal_queue proposals_;
   zab::commit_point_schedule commit_points_;
   zab::send_queue_limit send_queues_;

@@ -89,7 +89,7 @@ caf::behavior checkpointer::make_behavior() {
       });
 }
 
-/// A request that cannot be served now stays, so that a later tick finds it or the backup goes on without a checkpoint.
+/// If no checkpoint can be written now, the request file stays for a later tick. The backup withdraws the request after a timeout.
 void checkpointer::accept_checkpoint_request() {
   if (readers_.empty() && !lacks_space_ && files_.take_checkpoint_request()) want_checkpoint();
 }

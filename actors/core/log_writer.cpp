@@ -176,7 +176,7 @@ void log_writer::flush() {
 }
 
 void log_writer::give_up_data(msg::give_up_data& last) {
-  flush();  // A write that still waits may have older members, which must not replace these.
+  flush();  // A pending write may contain an older membership, which must not overwrite the one below.
   if (last.members) files_.store_members(*last.members);
   if (last.resyncs) files_.request_resync();
   to_.supervisor.send(std::move(last.reason));

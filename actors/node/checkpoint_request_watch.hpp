@@ -32,7 +32,7 @@ class checkpoint_request_watch final : io::fd_handler {
   checkpoint_request_watch& operator=(const checkpoint_request_watch&) = delete;
 
  private:
-  /// Other files are rarely created in that folder, and the checkpointer looks for the request itself, so the names do not matter.
+  /// Any new file in the folder wakes the checkpointer, which then checks whether the request exists. Other new files are rare.
   void on_ready(int fd, std::uint32_t) override {
     std::array<char, 4096> unread{};
     if (::read(fd, unread.data(), unread.size()) > 0) checkpointer_.send(msg::checkpoint_requested{});

@@ -35,6 +35,7 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   const auto page_bytes = storage.state->page_bytes();
   const event_log events(stats.events);
   node_inboxes all;
+  // Exactly one actor writes the commit point: the broadcast actor with read-only-mode, and otherwise the log writer.
   commit_point_file* commit_point_of_writer = &files;
   commit_point_file* commit_point_of_broadcast = nullptr;
   if (config.read_only_mode) std::swap(commit_point_of_writer, commit_point_of_broadcast);

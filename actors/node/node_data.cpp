@@ -49,7 +49,8 @@ std::optional<node_data> open_node_data(const node_config& file, const start_pla
     return std::nullopt;
   }
   data.load_time = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - opening);
-  // A backup process that was killed with its node has left its temporary files, and the next one may run on another node.
+  // A backup process that was killed has left its temporary files. The next backup process would remove them, but it may run on
+  // another node.
   std::error_code ignored;
   std::filesystem::remove_all(config.data_dir / "spool", ignored);
   auto& storage = data.storage;

@@ -28,7 +28,7 @@ void ensemble_setup::on_peer(node_id peer, bool is_connected, release_level rele
 void ensemble_setup::on_members(const zab::membership& now, std::uint64_t random_id) {
   members_version_ = now.version;
   is_standalone_ = now.members.size() == 1 && now.find(settings_.self) != nullptr;
-  // A node without a peer address has no members to write down.
+  // The identity is stored with the members, and a node without a peer port has none.
   const bool lacks_identity = now.identity.id == 0 && settings_.has_peer_port;
   proposed_id_ = lacks_identity ? std::max<std::uint64_t>(random_id, 1) : 0;
   std::vector<node_id> ids;
@@ -66,7 +66,8 @@ void ensemble_setup::inherit(zab::history_identity parent, std::uint8_t wanted_v
 }
 
 zab::ensemble_identity ensemble_setup::identity(zxid_t applied, std::int64_t wall_ms) const {
-  // A lone clone may be a member with a wrong file, so it gives way like a node that has bootstrapped itself.
+  // A node that runs standalone on a copy of a member's data may be that member with a wrong configuration file. Its identity is
+  // marked as automatic, so that it yields to the real ensemble like a self-bootstrapped node.
   const bool is_automatic = settings_.is_lone_clone || (!settings_.marked_new && applied == 0);
   zab::ensemble_identity out{.id = proposed_id_, .created_ms = wall_ms, .automatic = is_automatic};
   if (applied != 0) out.ancestors = parent_.child(out.id, applied).ancestors;

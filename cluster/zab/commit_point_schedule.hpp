@@ -18,7 +18,7 @@ class commit_point_schedule {
     if (commit_point <= stored_) return false;
     // After a restart without a quorum, a node in read-only mode must serve all that its clients have seen.
     if (now == occasion::before_delivery && !read_only_mode_) return false;
-    // Committed epochs tell forks apart, so a node that stops before its next tick must not forget one.
+    // Forks are detected by their committed epochs, so a new epoch is stored at once: the node may stop before its next tick.
     if (now == occasion::after_step && epoch_of(commit_point) == epoch_of(stored_)) return false;
     stored_ = commit_point;
     return true;

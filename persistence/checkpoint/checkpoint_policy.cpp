@@ -38,7 +38,7 @@ checkpoint_effects checkpoint_policy::advance(tree::database& db, std::int64_t n
   else
     out.changes = db.take_changes(part_bytes, settings_.limits.page_bytes);
   if (!out.changes) {
-    // This step has left nothing to write, so the next one is due at once.
+    // The copy is not complete, so there is nothing to write yet, and the next step is due at once.
     schedule_.continues();
     schedule_.written();
     out.wants_turn = true;
@@ -56,7 +56,8 @@ checkpoint_effects checkpoint_policy::advance(tree::database& db, std::int64_t n
   return out;
 }
 
-/// Collecting needs spare memory, so it is not for a full node, nor for a checkpoint that has already outgrown one part.
+/// Whether the changes are copied in steps. That needs spare memory, so it is not done on a node that is short of memory, or for a
+/// checkpoint that is already being written in parts.
 bool checkpoint_policy::has_many_changes(const tree::database& db) const {
   return db.delta_size() >= settings_.limits.entries && !parts_.has_begun() && !parts_.is_memory_short();
 }
@@ -116,7 +117,7 @@ void checkpoint_policy::on_role(bool is_leader) {
   limit_deletes();
 }
 
-/// Each scattered delete takes a new page.
+/// Converts the limit from bytes to deletes: each scattered delete makes LMDB write one new page.
 void checkpoint_policy::limit_deletes() {
   const auto bytes = std::min(own_delete_bytes_, is_leader_ ? followers_delete_bytes_ : health::unlimited);
   deletes_.set_limit(bytes / settings_.limits.page_bytes);

@@ -55,7 +55,7 @@ class checkpoint_policy {
 
   /// No transaction should be applied until the spool has caught up, which takes further turns.
   bool waits_for_spool() const { return spool_ != nullptr && spool_->lags(); }
-  /// No transaction should be applied for now, because too many deletes lack a checkpoint (delete_pacer.hpp).
+  /// No transaction should be applied for now, because too many deletes are not in a checkpoint yet (delete_pacer.hpp).
   bool holds_back_deletes(std::int64_t now_us) const { return !has_snapshot_queued_ && deletes_.holds_back(now_us); }
 
   /// Call this before each step that applies records of `batch`. `is_first_step`: none of them has been applied yet.
@@ -69,13 +69,13 @@ class checkpoint_policy {
   void on_accepted() { schedule_.written(); }
   void on_free_memory(std::size_t free_bytes);
 
-  /// The disk space that the deletes of one checkpoint may take. A leader also keeps to the limit of its followers.
+  /// The disk space that the deletes of one checkpoint may take. A leader also obeys the limit of its followers.
   void on_own_delete_limit(std::uint64_t bytes);
   void on_followers_delete_limit(std::uint64_t bytes);
   void on_role(bool is_leader);
 
-  /// The last chunk of a snapshot waits behind the transactions. No checkpoint is written until it has passed, so they must not wait
-  /// for one.
+  /// The last chunk of a snapshot is queued after the transactions, and no checkpoint is written until that chunk is installed.
+  /// The transactions must then not wait for a checkpoint, because that would be a deadlock.
   void set_snapshot_queued(bool is_queued) { has_snapshot_queued_ = is_queued; }
   /// Frees the copies of a tree that is about to be replaced.
   void drop_copies();

@@ -93,7 +93,8 @@ class checkpoint_schedule {
   static constexpr std::uint64_t bytes_around_entry = 512;
   /// Values take whole pages, which is at most twice their size.
   static constexpr std::uint64_t max_page_overhead = 2;
-  /// If less than a third of the log is new data, the rest are updates, and a later checkpoint writes each of those only once.
+  /// A log that is more than three times the growth of the tree consists mostly of updates. Waiting then pays, because a later
+  /// checkpoint writes each updated znode only once.
   static constexpr std::uint64_t max_log_per_new_byte = 3;
   /// A record or a shrinkage of this many times `growth` would not fit into the memory that a smaller node keeps free.
   static constexpr std::uint64_t large_growths = 4;

@@ -31,8 +31,8 @@ class part_limit {
     return fills_half_of_memory ? part_bytes / copy_growth : part_bytes;
   }
 
-  /// How many bytes of changes may wait for a later checkpoint. Beside a large tree none may, because their copies would cause the
-  /// warning that the memory is nearly full.
+  /// How many bytes of changes may wait for a later checkpoint. The result is 0 for a large tree, because copying the changes
+  /// would then trigger the warning that memory is nearly full.
   static std::size_t max_deferred_bytes(std::size_t tree_bytes, std::size_t part_bytes) {
     // The tree may take three eighths of the memory, which leaves five eighths beside it.
     constexpr std::size_t tree_eighths = 3;
@@ -64,7 +64,7 @@ class part_limit {
  private:
   /// A part gets a quarter of the memory that the tree leaves. Clients, watches and the next changes need the rest.
   static constexpr std::size_t parts_beside_tree = 4;
-  /// Memory is short when less than this many of the smaller parts are free.
+  /// Memory is short when the free memory would hold fewer than this many parts of `short_bytes`.
   static constexpr std::size_t min_free_parts = 3;
   /// A copy and its row exist at the same time.
   static constexpr std::size_t copy_growth = 2;

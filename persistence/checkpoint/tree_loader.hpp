@@ -33,7 +33,7 @@ class tree_loader {
   void add(znode_batch);
   const state_sum& sum() const { return sum_; }
 
-  /// Checks what only all rows together can tell. The loader is of no use afterwards.
+  /// Runs the checks that need all rows, and returns the tree. The loader must not be used afterwards.
   std::unique_ptr<tree::database> finish(zxid_t);
 
  private:

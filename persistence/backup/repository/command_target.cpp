@@ -54,7 +54,8 @@ std::string last_line(const std::string& text) {
   return last;
 }
 
-/// A process of its own group, so that all that it started can be ended with it, also if this process is killed.
+/// A command in its own process group, so that it can be killed together with its children. If our process dies while the command
+/// runs, the kernel kills that group.
 class child {
  public:
   child(const std::string& command, const fs::path& directory, const fs::path& output, const fs::path& errors) {

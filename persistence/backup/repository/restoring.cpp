@@ -59,13 +59,13 @@ using unpacked = std::pair<part, shared_bytes>;
 /// One file after another; the records end where the moment is.
 class restoration {
  public:
-  /// A scheduled restore test must grow in steps, because it checks the free memory between them. So it expects no rows.
+  /// A scheduled restore test reserves no memory for the rows in advance, because it checks the free memory while the tree grows.
   restoration(const store& from, const manifest& base, const moment& when)
       : from_(from),
         when_(when),
         rows_(is_worth_threads(from, base) ? std::min<std::uint64_t>(base.rows, base.bytes) : 0) {}
 
-  /// Unpacking and the tree keep a thread each busy, if there is much.
+  /// For a large backup, one thread unpacks the rows while another builds the tree.
   void read_base(container_reader& parts, const manifest& m) {
     const auto unpack = [&](const std::function<void(unpacked)>& give) {
       while (auto next = parts.next()) give({next->first, shared_bytes::take(std::move(next->second))});
@@ -190,7 +190,8 @@ const manifest* base_before(const store& from, const contents& all, const manife
   return found == all.bases.rend() ? nullptr : &*found;
 }
 
-/// `base_file` keeps the file of the base backup, unless it is null. A downloaded file is otherwise removed before the log is read.
+/// If `base_file` is not null, it receives the file of the base backup for a second read. Otherwise a downloaded base backup is
+/// removed before the log is read.
 std::unique_ptr<restored_tree> rebuild(const store& from, const contents& all, const manifest& m, const moment& when,
                                        const progress& told, std::optional<saved_file>* base_file) {
   // Only the records have times; any other request can be refused before the work.

@@ -39,7 +39,8 @@ std::optional<manifest> choose(const contents&, const moment&);
 std::unique_ptr<restored_tree> restore(const store&, const contents&, const manifest&, const moment&,
                                        const progress& = no_progress);
 
-/// The same, and the tree is written to `into`, an empty store. Before that, `extend` may apply further transactions, or throw.
+/// Like `restore`, but also writes the tree to `into`, an empty store. Before the write, `extend` may apply further transactions,
+/// or throw.
 std::unique_ptr<restored_tree> restore_into(persistence::state_store& into, const store&, const contents&,
                                             const manifest&, const moment&, const progress& = no_progress,
                                             const std::function<void(restored_tree&)>& extend = {});
