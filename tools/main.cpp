@@ -27,6 +27,7 @@
   ROW(status, "Everyday use")                       \
   ROW(why, "Everyday use")                          \
   ROW(top, "Everyday use")                          \
+  ROW(init, "Run nodes")                            \
   ROW(up, "Run nodes")                              \
   ROW(down, "Run nodes")                            \
   ROW(node, "Run nodes")                            \

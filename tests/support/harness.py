@@ -38,6 +38,7 @@ is_free = ports.is_free
 
 EXECUTABLE = os.environ.get("TROUPE", "")
 EXTERNAL = os.environ.get("TROUPE_CONNECT", "")
+TLS_PORTS = {}  # the ssl.SSLContext with which `open_connection` reaches a port, by the port's number
 
 
 def run(*arguments, timeout=120, cwd=None):
@@ -70,10 +71,16 @@ def parse(connect):
     return [(h, int(p)) for h, p in (a.rsplit(":", 1) for a in connect.split(","))]
 
 
+def open_connection(address, timeout_s):
+    plain = socket.create_connection(address, timeout=timeout_s)
+    context = TLS_PORTS.get(address[1])
+    return context.wrap_socket(plain, server_hostname=address[0]) if context else plain
+
+
 def four_letter_word(address, word, timeout_s=5):
     """The answer as text; '' if the server does not answer."""
     try:
-        with socket.create_connection(address, timeout=timeout_s) as s:
+        with open_connection(address, timeout_s) as s:
             s.sendall(word.encode())
             answer = b""
             while True:
@@ -239,8 +246,11 @@ class Ensemble(Nodes, External):
             self.close(failed=True)
             raise
 
+    def claim_ports(self):
+        return free_ports(self.size)
+
     def _up(self, settings):
-        self.base_port = free_ports(self.size)
+        self.base_port = self.claim_ports()
         everywhere = dict(word.split("=", 1) for word in os.environ.get("ENSEMBLE_SETTINGS", "").split())
         return self.up(*("--set=%s=%s" % s for s in {**everywhere, **(settings or {})}.items()))
 

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <sstream>
 #include <system_error>
+#include <utility>
 
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/listen_addresses.hpp"
@@ -16,6 +17,9 @@
 #include "base/text.hpp"
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/small_files.hpp"
+#include "tools/commands/setup/certificates.hpp"
+#include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/secured_ensemble.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -66,30 +70,29 @@ bool sets(const ensemble_plan& plan, const std::string& key) {
 }
 
 std::string node_conf(const ensemble_plan& plan, int id) {
-  std::string members;
-  for (int i = 1; i <= plan.nodes; ++i) {
-    members +=
-        "  {id = " + std::to_string(i) + ", address = \"127.0.0.1:" + std::to_string(peer_port(plan, i)) + "\"},\n";
-  }
   std::string text =
       "; Written once by `troupe up`; you may edit it. `troupe node --print-config` shows every key with its default.\n"
-      "[troupe]\n"
-      "id = " +
-      std::to_string(id) +
-      "\n"
-      "data-dir = \"data\"\n" +
-      (sets(plan, "client-address") ? "" : "client-address = \"127.0.0.1\"\n") +
-      "client-port = " + std::to_string(plan.base_port + id - 1) +
-      "\n"
-      "actor-port = " +
-      std::to_string(actor_port(plan, id)) +
-      "\n"
-      "http-port = " +
-      std::to_string(http_port(plan, id)) +
-      "\n"
-      "members = [\n" +
-      members + "]\n" + (sets(plan, "peer-secret") ? "" : std::string("peer-secret = \"../") + secret_name + "\"\n") +
-      "pid-file = \"pid\"\n";
+      "[troupe]\n";
+  const auto add_unless_set = [&](const std::string& line) {
+    if (!sets(plan, key_of_setting(line))) text += line + "\n";
+  };
+  const std::string port_prefix = plan.is_secure ? "secure-" : "";
+  text += "id = " + std::to_string(id) + "\n";
+  text += "data-dir = \"data\"\n";
+  add_unless_set("client-address = \"127.0.0.1\"");
+  text += port_prefix + "client-port = " + std::to_string(plan.base_port + id - 1) + "\n";
+  text += port_prefix + "actor-port = " + std::to_string(actor_port(plan, id)) + "\n";
+  text += "http-port = " + std::to_string(http_port(plan, id)) + "\n";
+  text += "members = [\n";
+  for (int i = 1; i <= plan.nodes; ++i)
+    text += "  {id = " + std::to_string(i) + ", address = \"127.0.0.1:" + std::to_string(peer_port(plan, i)) + "\"},\n";
+  text += "]\n";
+  add_unless_set(std::string("peer-secret = \"../") + secret_name + "\"");
+  text += "pid-file = \"pid\"\n";
+  if (plan.is_secure) {
+    text += "secure-metrics-port = " + std::to_string(port_at(metrics_port_distance, plan, id)) + "\n";
+    for (const auto& line : setup::security_settings()) add_unless_set(line);
+  }
   if (!sets(plan, "max-client-connections")) {
     text +=
         "; All clients of a local ensemble come from one address, so connections per address are not limited.\n"
@@ -97,6 +100,25 @@ std::string node_conf(const ensemble_plan& plan, int id) {
   }
   for (const auto& setting : plan.settings) text += in_file_syntax(setting) + "\n";
   return text;
+}
+
+/// The certificates of a planned ensemble do not exist yet, so its ports are checked as ports without TLS.
+void remove_tls(node_config& config) {
+  config.client_address = config.secure_client_address;
+  config.client_port = std::exchange(config.secure_client_port, 0);
+  config.actor_port = std::exchange(config.secure_actor_port, 0);
+  config.metrics_port = std::exchange(config.secure_metrics_port, 0);
+  config.http_tls = false;
+  config.link_tls = {};
+}
+
+void write_local_certificates(const fs::path& directory, const ensemble_plan& plan) {
+  setup::ensure_directory(directory, setup::private_directory_mode);
+  const directory_lock lock(directory);
+  std::vector<setup::node_place> places;
+  for (int id = 1; id <= plan.nodes; ++id) places.push_back({"127.0.0.1", node_directory(directory, id)});
+  // `up` never renews them, so they last as long as their CA.
+  setup::write_certificates(directory, places, setup::ca_days);
 }
 
 /// What is wrong with a file that is not written yet can only be one of the settings: "FILE:LINE: " would lead nowhere.
@@ -128,12 +150,14 @@ ensemble plan_ensemble(const fs::path& directory, const ensemble_plan& plan) {
     for (auto& error : read.errors) error = without_place(error, file);
     if (!read.errors.empty()) throw usage_error(joined(read.errors, "\n"));
     if (!sets(plan, "peer-secret")) read.config.link_secret.clear();  // is made with the ensemble
+    if (plan.is_secure) remove_tls(read.config);
     result.push_back({at, std::move(read.config)});
   }
   return result;
 }
 
 ensemble create_ensemble(const fs::path& directory, const ensemble_plan& plan) {
+  if (plan.is_secure) write_local_certificates(directory, plan);
   fs::create_directories(directory);
   make_secret(directory);
   for (int id = 1; id <= plan.nodes; ++id) {
@@ -190,10 +214,18 @@ bool has_setting(const ensemble& nodes, const std::string& setting) {
   });
 }
 
+endpoint client_endpoint(const node_config& config) {
+  if (config.client_port == 0) return {config.secure_client_address, config.secure_client_port};
+  return {config.client_address, config.client_port};
+}
+
+endpoint actor_endpoint(const node_config& config) {
+  const bool has_only_tls = config.client_port == 0 && config.actor_port == 0;
+  return {config.actor_address, has_only_tls ? config.secure_actor_port : config.actor_port};
+}
+
 std::string connect_string(const ensemble& nodes) {
-  return joined(nodes, ",", [](const auto& n) {
-    return endpoint{n.config.client_address, n.config.client_port}.text();
-  });
+  return joined(nodes, ",", [](const auto& n) { return client_endpoint(n.config).text(); });
 }
 
 held_lock::held_lock(const fs::path& file, int open_flags) : fd_(::open(file.c_str(), open_flags | O_CLOEXEC, 0644)) {

@@ -6,6 +6,8 @@
 ///   DIR/node-I/data/      the node's data
 ///   DIR/node-I/log        what the node says; appended
 ///   DIR/node-I/pid        its process id, written by the node itself too, so that one started by hand is known
+///
+/// With --secure there are also DIR/ca.pem, ca.key, admin.pem and app.pem, and DIR/node-I/node.pem and ca.pem.
 
 #include <filesystem>
 #include <optional>
@@ -42,6 +44,7 @@ struct ensemble_plan {
   std::optional<int> peer_base_port;  ///< likewise for peers
   std::optional<int> http_base_port;  ///< likewise for HTTP; 0: none
   std::vector<std::string> settings;  ///< "key = value", put into group troupe of every node
+  bool is_secure = false;  ///< the configuration of `troupe init`; the client and actor ports are then TLS ports
 };
 
 /// Peers listen this far above the client ports (below, where there is no room), away from ensembles at nearby ports.
@@ -49,6 +52,7 @@ constexpr int peer_port_distance = 500;
 /// The same for the ports of clients that are actors, and for HTTP.
 constexpr int actor_port_distance = 1000;
 constexpr int http_port_distance = 1500;
+constexpr int metrics_port_distance = 1750;  ///< only in a secured ensemble
 
 /// What `plan` would be, without creating anything. Throws usage_error.
 ensemble plan_ensemble(const std::filesystem::path& directory, const ensemble_plan&);
@@ -62,6 +66,10 @@ ensemble read_ensemble(const std::filesystem::path& directory);
 
 /// Whether the file of each node has "key = value" as `create_ensemble` writes it.
 bool has_setting(const ensemble&, const std::string& setting);
+
+/// The port without TLS, or the TLS port of a node that has no other.
+endpoint client_endpoint(const node_config&);
+endpoint actor_endpoint(const node_config&);
 
 std::string connect_string(const ensemble&);
 

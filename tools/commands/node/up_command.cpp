@@ -21,6 +21,7 @@
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
+#include "tools/commands/setup/secured_ensemble.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -31,6 +32,7 @@ struct up_options {
   std::optional<int> base_port;        ///< default 2181; on an existing directory it must agree
   std::optional<int> actor_base_port;  ///< default: base_port + 1000; 0: none
   std::optional<int> peer_base_port;   ///< default: base_port + 500
+  bool is_secure = false;              ///< on an existing directory it must agree
   bool next_free = false;              ///< a new ensemble takes the next base port whose ports are all free
   std::vector<std::string> settings;   ///< KEY=VALUE for group troupe of a new ensemble's nodes
 };
@@ -43,6 +45,7 @@ constexpr auto rest_patience = 3s;    ///< for the nodes that a quorum does not 
 constexpr auto dying_patience = 30s;  ///< for the kernel to take a killed node apart
 constexpr int probe_timeout_ms = 200;
 constexpr int default_base_port = 2181;
+constexpr int default_secure_base_port = 2281;
 
 void check_agreement(const up_options& options, const ensemble& nodes) {
   const auto in_dir = "but " + options.directory.string() + " holds an ensemble ";
@@ -51,16 +54,20 @@ void check_agreement(const up_options& options, const ensemble& nodes) {
                       std::to_string(nodes.size()) + ": leave --nodes out, or choose another --dir");
   }
   const auto& first = nodes.front().config;
+  if (options.is_secure && (first.client_port != 0 || first.enforced_schemes.empty())) {
+    throw usage_error("--secure is for a new ensemble, " + in_dir +
+                      "that admits clients without TLS or without a login: choose another --dir");
+  }
+  const int first_actor_port = actor_endpoint(first).port;
   const bool has_other_peer_port =
       options.peer_base_port && first.peer_address && *options.peer_base_port != first.peer_address->port;
-  if (options.actor_base_port.value_or(first.actor_port) != first.actor_port || has_other_peer_port) {
+  if (options.actor_base_port.value_or(first_actor_port) != first_actor_port || has_other_peer_port) {
     throw usage_error("--actor-base-port and --peer-base-port are for a new ensemble, " + in_dir +
                       "with other ports: edit its node-*/node.conf");
   }
-  if (options.base_port && *options.base_port != nodes.front().config.client_port) {
+  if (options.base_port && *options.base_port != client_endpoint(first).port) {
     throw usage_error("--base-port=" + std::to_string(*options.base_port) + ", " + in_dir + "at " +
-                      std::to_string(nodes.front().config.client_port) +
-                      ": leave --base-port out, or choose another --dir");
+                      std::to_string(client_endpoint(first).port) + ": leave --base-port out, or choose another --dir");
   }
 }
 
@@ -74,13 +81,14 @@ std::string obstacles_of(const ensemble& nodes, std::int64_t patience_ms) {
 
 /// Those that `up` gives each node itself.
 constexpr std::array keys_of_up{"id", "data-dir", "client-port", "members", "peer-address", "pid-file"};
+constexpr std::array keys_of_secure_up{"secure-client-port", "secure-actor-port", "secure-metrics-port"};
 
 void take_setting(const std::string& setting, ensemble_plan& plan) {
   const auto equals = setting.find('=');
   if (equals == std::string::npos) throw usage_error("--set=" + setting + " is not KEY=VALUE");
   const std::string key = setting.substr(0, equals);
   const std::string value = setting.substr(equals + 1);
-  if (std::find(keys_of_up.begin(), keys_of_up.end(), key) != keys_of_up.end()) {
+  if (std::ranges::count(keys_of_up, key) != 0 || (plan.is_secure && std::ranges::count(keys_of_secure_up, key) != 0)) {
     throw usage_error(
         "--set=" + key +
         ": this key differs for each node; --base-port, --peer-base-port and --actor-base-port choose ports");
@@ -100,10 +108,11 @@ void take_setting(const std::string& setting, ensemble_plan& plan) {
 /// The command that created an ensemble may be repeated, but it changes no file.
 void check_settings_agree(const up_options& options, const ensemble& nodes) {
   const auto& first = nodes.front().config;
+  const int first_actor_port = actor_endpoint(first).port;
   for (const auto& setting : options.settings) {
     ensemble_plan plan;
     take_setting(setting, plan);
-    const bool agrees = plan.actor_base_port.value_or(first.actor_port) == first.actor_port &&
+    const bool agrees = plan.actor_base_port.value_or(first_actor_port) == first_actor_port &&
                         plan.http_base_port.value_or(first.http_port) == first.http_port &&
                         (plan.settings.empty() || has_setting(nodes, plan.settings.front()));
     if (agrees) continue;
@@ -124,7 +133,8 @@ void move_on(ensemble_plan& plan) {
 ensemble make_ensemble(const up_options& options) {
   ensemble_plan plan;
   plan.nodes = options.nodes.value_or(plan.nodes);
-  plan.base_port = options.base_port.value_or(default_base_port);
+  plan.is_secure = options.is_secure;
+  plan.base_port = options.base_port.value_or(plan.is_secure ? default_secure_base_port : default_base_port);
   for (const auto& setting : options.settings) take_setting(setting, plan);
   if (options.actor_base_port) plan.actor_base_port = options.actor_base_port;
   plan.peer_base_port = options.peer_base_port;
@@ -150,16 +160,20 @@ void print_other_ports(std::ostream& out, const ensemble& nodes) {
   std::string actors;
   std::string peers;
   std::string pages;
+  std::string metrics;
   for (const auto& n : nodes) {
     const auto& c = n.config;
     if (c.http_port != 0)
       append_item(pages, " ", (c.http_tls ? "https://" : "http://") + endpoint{c.http_address, c.http_port}.text());
-    if (c.actor_port != 0) append_item(actors, ",", endpoint{c.actor_address, c.actor_port}.text());
+    if (actor_endpoint(c).port != 0) append_item(actors, ",", actor_endpoint(c).text());
+    if (c.secure_metrics_port != 0)
+      append_item(metrics, " ", "https://" + endpoint{c.metrics_address, c.secure_metrics_port}.text() + "/metrics");
     if (c.peer_address) append_item(peers, ",", c.peer_address->text());
   }
   if (!peers.empty()) out << "peers:  " << peers << "\n";
   if (!actors.empty()) out << "actors: " << actors << "\n";
   if (!pages.empty()) out << "console: " << pages << "\n";
+  if (!metrics.empty()) out << "metrics: " << metrics << "\n";
 }
 
 /// Why a node ended, as its log says it last.
@@ -304,6 +318,7 @@ int up_command(const up_options& options) {
     return 1;
   }
   print_other_ports(std::cout, nodes);
+  if (options.is_secure) std::cout << "login: " << setup::administrator_options(options.directory) << "\n";
   std::cout << connect_string(nodes) << std::endl;
   return std::cout && !any_failed ? 0 : 1;
 }
@@ -325,7 +340,8 @@ run_command add_up(CLI::App& app) {
   command->add_option("--nodes", options->nodes, "number of nodes (default for a new ensemble: 3)")->type_name("N");
   command
       ->add_option("--base-port", options->base_port,
-                   "client port of node 1; the other nodes use the next ports (default for a new ensemble: 2181)")
+                   "client port of node 1; the other nodes use the next ports (default for a new ensemble: 2181, "
+                   "with --secure 2281)")
       ->type_name("P");
   command
       ->add_option("--actor-base-port", options->actor_base_port,
@@ -335,6 +351,9 @@ run_command add_up(CLI::App& app) {
       ->add_option("--peer-base-port", options->peer_base_port,
                    "peer port of node 1 in a new ensemble (default: --base-port + 500)")
       ->type_name("P");
+  command->add_flag("--secure", options->is_secure,
+                    "a new ensemble gets the configuration of `troupe init`: TLS on every port, and clients log in "
+                    "with DIR/admin.pem or DIR/app.pem");
   command->add_flag("--next-free", options->next_free,
                     "a new ensemble takes the next base port whose ports are all free");
   command

@@ -1,0 +1,183 @@
+#include "tools/commands/setup/certificates.hpp"
+
+#include <arpa/inet.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+
+#include <array>
+#include <memory>
+#include <stdexcept>
+
+#include "base/hex.hpp"
+#include "base/plain_text.hpp"
+#include "base/secret_file.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/setup/files.hpp"
+
+namespace troupe::tools::setup {
+
+namespace {
+
+using certificate = std::unique_ptr<X509, decltype(&X509_free)>;
+using private_key = std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>;
+using buffer = std::unique_ptr<BIO, decltype(&BIO_free)>;
+
+constexpr long seconds_a_day = 24 * 3600;
+
+struct signer {
+  certificate own{nullptr, X509_free};
+  private_key key{nullptr, EVP_PKEY_free};
+};
+
+void require(bool worked, const std::string& what) {
+  if (worked) return;
+  std::array<char, 256> why{};
+  ERR_error_string_n(ERR_get_error(), why.data(), why.size());
+  throw std::runtime_error(what + ": " + why.data());
+}
+
+std::string contents_of(const buffer& memory) {
+  char* data = nullptr;
+  const auto size = BIO_get_mem_data(memory.get(), &data);
+  return {data, static_cast<std::size_t>(size)};
+}
+
+std::string pem_of(X509* of) {
+  const buffer out(BIO_new(BIO_s_mem()), BIO_free);
+  require(PEM_write_bio_X509(out.get(), of) == 1, "cannot encode the certificate");
+  return contents_of(out);
+}
+
+std::string pem_of(EVP_PKEY* of) {
+  const buffer out(BIO_new(BIO_s_mem()), BIO_free);
+  require(PEM_write_bio_PrivateKey(out.get(), of, nullptr, nullptr, 0, nullptr, nullptr) == 1, "cannot encode the key");
+  return contents_of(out);
+}
+
+buffer reader_of(const std::string& text) {
+  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
+}
+
+private_key key_in(const std::string& pem) {
+  return {PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, nullptr, nullptr), EVP_PKEY_free};
+}
+
+private_key new_key() { return {EVP_EC_gen("P-256"), EVP_PKEY_free}; }
+
+signer signer_of(const ca_files& ca) {
+  return {{PEM_read_bio_X509(reader_of(ca.certificate).get(), nullptr, nullptr, nullptr), X509_free}, key_in(ca.key)};
+}
+
+std::string read_pem(const std::filesystem::path& file) try {
+  return plain_text(read_secret_file(file));
+} catch (const std::runtime_error& error) {
+  throw usage_error(error.what());
+}
+
+void extend(X509* to, X509* by, int what, const std::string& value) {
+  X509V3_CTX context;
+  X509V3_set_ctx_nodb(&context);
+  X509V3_set_ctx(&context, by, to, nullptr, nullptr, 0);
+  auto* extension = X509V3_EXT_conf_nid(nullptr, &context, what, value.c_str());
+  require(extension != nullptr && X509_add_ext(to, extension, -1) == 1, value);
+  X509_EXTENSION_free(extension);
+}
+
+/// A common name has at most 64 characters. It is a client's identity, so a longer name ends in its hash to stay unique.
+std::string common_name(const std::string& name) {
+  constexpr std::size_t longest = 64;
+  if (name.size() <= longest) return name;
+  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
+  require(EVP_Digest(name.data(), name.size(), hash.data(), nullptr, EVP_sha256(), nullptr) == 1, "SHA-256 failed");
+  const auto suffix = "-" + bytes_to_hex({reinterpret_cast<const char*>(hash.data()), 12});
+  return name.substr(0, longest - suffix.size()) + suffix;
+}
+
+/// Each CA has a name of its own, so that an old and a new CA can be trusted together.
+std::string new_ca_name() {
+  std::array<unsigned char, 6> random{};
+  require(RAND_bytes(random.data(), static_cast<int>(random.size())) == 1, "cannot generate a random number");
+  return "troupe CA " + bytes_to_hex({reinterpret_cast<const char*>(random.data()), random.size()});
+}
+
+/// Without `by`, the result is a self-signed CA certificate.
+signer make(const std::string& name, int days, private_key key, const signer* by) {
+  signer made;
+  made.key = std::move(key);
+  made.own.reset(X509_new());
+  require(made.key && made.own, "cannot generate a key and certificate");
+  auto* own = made.own.get();
+  std::array<unsigned char, 16> serial{};
+  require(RAND_bytes(serial.data(), static_cast<int>(serial.size())) == 1, "cannot generate a random number");
+  serial[0] &= 0x7f;  // not negative
+  const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(BN_bin2bn(serial.data(), serial.size(), nullptr), BN_free);
+  BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(own));
+  X509_set_version(own, X509_VERSION_3);
+  X509_gmtime_adj(X509_getm_notBefore(own), -3600);  // clocks differ
+  X509_gmtime_adj(X509_getm_notAfter(own), days * seconds_a_day);
+  X509_set_pubkey(own, made.key.get());
+  const std::unique_ptr<X509_NAME, decltype(&X509_NAME_free)> subject(X509_NAME_new(), X509_NAME_free);
+  const auto cn = common_name(name);
+  require(subject && X509_NAME_add_entry_by_txt(subject.get(), "CN", MBSTRING_UTF8,
+                                                reinterpret_cast<const unsigned char*>(cn.c_str()), -1, -1, 0) == 1,
+          "'" + name + "' is not a valid certificate subject");
+  require(X509_set_subject_name(own, subject.get()) == 1, "cannot set the subject of the certificate");
+  auto* issuer = by != nullptr ? by->own.get() : own;
+  X509_set_issuer_name(own, X509_get_subject_name(issuer));
+  extend(own, issuer, NID_basic_constraints, by != nullptr ? "critical,CA:FALSE" : "critical,CA:TRUE");
+  extend(own, issuer, NID_subject_key_identifier, "hash");
+  extend(own, issuer, NID_key_usage, by != nullptr ? "critical,digitalSignature" : "critical,keyCertSign,cRLSign");
+  if (by != nullptr) {
+    extend(own, issuer, NID_authority_key_identifier, "keyid,issuer");
+    extend(own, issuer, NID_ext_key_usage, "serverAuth,clientAuth");
+    extend(own, issuer, NID_subject_alt_name, (is_ip_address(name) ? "IP:" : "DNS:") + name);
+  }
+  require(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0,
+          "cannot sign the certificate");
+  return made;
+}
+
+}  // namespace
+
+bool is_ip_address(const std::string& name) {
+  std::array<unsigned char, sizeof(in6_addr)> ignored{};
+  return ::inet_pton(AF_INET, name.c_str(), ignored.data()) == 1 ||
+         ::inet_pton(AF_INET6, name.c_str(), ignored.data()) == 1;
+}
+
+void check_days(const std::string& command, int days) {
+  if (days < 1 || days > ca_days) throw usage_error(command + ": --days takes 1 to " + std::to_string(ca_days));
+}
+
+ca_files read_or_create_ca(const std::filesystem::path& directory) {
+  const auto certificate_file = directory / "ca.pem";
+  const auto key_file = directory / "ca.key";
+  if (!std::filesystem::exists(certificate_file) && !std::filesystem::exists(key_file)) {
+    const auto made = make(new_ca_name(), ca_days, new_key(), nullptr);
+    write_file(key_file, pem_of(made.key.get()), secret_mode);
+    write_file(certificate_file, pem_of(made.own.get()), public_mode);
+  }
+  ca_files ca{read_pem(certificate_file), read_pem(key_file)};
+  const auto found = signer_of(ca);
+  if (!found.own || !found.key || X509_check_private_key(found.own.get(), found.key.get()) != 1)
+    throw usage_error(directory.string() +
+                      ": ca.pem and ca.key are not a matching CA certificate and key; restore them, or create a new CA "
+                      "in another --dir");
+  return ca;
+}
+
+void write_certificate(const std::filesystem::path& file, const ca_files& ca, const std::string& name, int days,
+                       existing_key existing) {
+  const bool keeps_key = existing == existing_key::keep && std::filesystem::exists(file);
+  auto key = keeps_key ? key_in(read_pem(file)) : new_key();
+  if (keeps_key && !key)
+    throw usage_error(file.string() + " has no readable private key: restore the file, or delete it to get a new key");
+  const auto issuer = signer_of(ca);
+  const auto made = make(name, days, std::move(key), &issuer);
+  write_file(file, pem_of(made.own.get()) + pem_of(made.key.get()), secret_mode);
+}
+
+}  // namespace troupe::tools::setup

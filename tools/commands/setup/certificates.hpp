@@ -1,0 +1,32 @@
+#pragma once
+/// A CA in a directory, and the certificates that it issues.
+
+#include <filesystem>
+#include <string>
+
+namespace troupe::tools::setup {
+
+inline constexpr int ca_days = 3650;
+inline constexpr int default_days = 365;
+
+/// The contents of ca.pem and ca.key.
+struct ca_files {
+  std::string certificate;
+  std::string key;
+};
+
+enum class existing_key { keep, replace };
+
+bool is_ip_address(const std::string&);
+
+/// Throws usage_error if a certificate cannot have this validity.
+void check_days(const std::string& command, int days);
+
+/// Creates a CA only if the directory has neither ca.pem nor ca.key. Throws usage_error if they do not match.
+ca_files read_or_create_ca(const std::filesystem::path& directory);
+
+/// The certificate and its key share one file, so that a node never reads a certificate with the key of another one.
+void write_certificate(const std::filesystem::path& file, const ca_files&, const std::string& name, int days,
+                       existing_key);
+
+}  // namespace troupe::tools::setup

@@ -1,0 +1,167 @@
+/// `troupe init`: writes the files of a secured ensemble, and prints the line that installs them on each machine.
+
+#include <CLI/CLI.hpp>
+#include <iostream>
+#include <memory>
+
+#include "actors/config/configuration_source.hpp"
+#include "actors/peer/secret.hpp"
+#include "base/plain_text.hpp"
+#include "base/secret_file.hpp"
+#include "base/text.hpp"
+#include "cluster/status/commands.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/setup/certificates.hpp"
+#include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/init_plan.hpp"
+#include "tools/commands/setup/secured_ensemble.hpp"
+
+namespace troupe::tools::setup {
+
+namespace {
+
+struct init_options {
+  init_request request;
+  int days = default_days;
+};
+
+std::optional<std::string> text_if_present(const std::filesystem::path& file) {
+  if (!std::filesystem::exists(file)) return std::nullopt;
+  const auto bytes = read_configuration_file(file);
+  if (!bytes.error.empty()) throw usage_error(bytes.error);
+  return plain_text(bytes.text);
+}
+
+init_plan plan_in_directory(const init_request& request) {
+  return plan_init(
+      request, {text_if_present(request.directory / settings_file), text_if_present(request.directory / members_file)});
+}
+
+/// A new CA or secret would cut a machine off from the others, and a new key would make the backups unreadable.
+void require_earlier_secrets(const std::filesystem::path& directory, const init_plan& plan) {
+  std::vector<std::string> names;
+  if (!plan.is_first_run) names = {"ca.pem", "ca.key"};
+  for (const auto& secret : plan.secrets)
+    if (!secret.is_new) names.push_back(secret.file_name);
+  for (const auto& name : names) {
+    if (std::filesystem::exists(directory / name)) continue;
+    throw usage_error((directory / name).string() +
+                      " is missing, and `troupe init` never replaces a secret that nodes may use: put the file back");
+  }
+}
+
+void write_plan(const std::filesystem::path& directory, const init_plan& plan, int days) {
+  std::vector<node_place> places;
+  places.reserve(plan.machines.size());
+  for (const auto& one : plan.machines) places.push_back({one.host, one.directory});
+  write_certificates(directory, places, days);
+  for (const auto& secret : plan.secrets) {
+    const auto file = directory / secret.file_name;
+    if (!std::filesystem::exists(file)) write_file(file, peer::new_secret() + "\n", secret_mode);
+    const auto bytes = read_secret_file(file);
+    for (const auto& one : plan.machines) write_file(one.directory / secret.file_name, bytes, secret_mode);
+  }
+  for (const auto& one : plan.machines) write_file(one.directory / "node.conf", one.node_conf, public_mode);
+  if (!plan.prometheus_job.empty()) write_file(directory / "prometheus.yml", plan.prometheus_job, public_mode);
+  // These two come last, because they make a later run demand the secrets.
+  write_file(directory / members_file, plan.members, public_mode);
+  write_file(directory / settings_file, plan.settings, public_mode);
+}
+
+/// The archive carries the owners and modes, because the user who runs `init` cannot give files to the user troupe.
+/// On a machine without the group troupe, the files get the group 0.
+std::string installation_line(const machine& one) {
+  return "tar -cC " + status::shell_word(one.directory.string()) + " --owner=0 --group=troupe:0 --mode=g+r . | ssh " +
+         one.host +
+         " 'sudo tar -xmC /etc/troupe && sudo systemctl enable troupe && sudo systemctl reload-or-restart troupe'";
+}
+
+void print_member_changes(std::ostream& out, const init_plan& plan) {
+  const auto& first = plan.machines.front();
+  if (first.is_new || !plan.machines.back().is_new) return;
+  out << "\nIf the ensemble has already run, then add each new node to it:\n\n";
+  for (const auto& one : plan.machines) {
+    if (!one.is_new) continue;
+    const auto command = "sudo troupe member add " + std::to_string(one.id) + " " +
+                         status::shell_word(endpoint{one.host, plan.peer_port}.text()) +
+                         " --config-file=/etc/troupe/node.conf";
+    out << "  ssh " << first.host << " " << status::shell_word(command) << "\n";
+  }
+}
+
+void print_instructions(std::ostream& out, const init_options& options, const init_plan& plan) {
+  const auto& directory = options.request.directory;
+  const auto file = [&](const std::string& name) { return (directory / name).string(); };
+  out << (plan.is_first_run ? "Wrote the files of a secured ensemble to " : "Updated the files in ")
+      << directory.string() << ". All certificates are valid for " << options.days
+      << (options.days == 1 ? " day" : " days") << " from now.\n"
+      << "Keep that directory secret, and keep a copy of it: it has the keys of the ensemble.\n";
+  if (const auto& repository = options.request.repository) {
+    out << (repository->starts_with('/')
+                ? "Each machine must mount " + *repository + ", and the user troupe must be able to write there.\n"
+                : "Each machine needs credentials for " + *repository + ", such as AWS keys in /etc/default/troupe.\n");
+  }
+  out << "\nWith Troupe's package on the machines, these lines install the files, and start or reload each node:\n\n";
+  for (const auto& one : plan.machines) out << "  " << installation_line(one) << "\n";
+  print_member_changes(out, plan);
+
+  const auto port = plan.config.secure_client_port;
+  const auto servers = joined(plan.machines, ",", [&](const machine& one) { return endpoint{one.host, port}.text(); });
+  out << "\nThen check the ensemble as its administrator:\n\n"
+      << "  troupe status --server=" << status::shell_word(servers) << " " << administrator_options(directory) << "\n\n"
+      << "An application needs " << file(application + ".pem") << " and " << file("ca.pem") << ".\n";
+  if (!plan.prometheus_job.empty()) out << "Prometheus needs the job in " << file("prometheus.yml") << ".\n";
+}
+
+int init_command(const init_options& options) {
+  const auto& directory = options.request.directory;
+  check_days("init", options.days);
+  if (directory.empty()) throw usage_error("init: --dir is empty; name the directory for the files");
+  plan_in_directory(options.request);  // An invalid request must not leave a directory behind.
+  ensure_directory(directory, private_directory_mode);
+  const directory_lock lock(directory);
+  const auto plan = plan_in_directory(options.request);
+  require_earlier_secrets(directory, plan);
+  write_plan(directory, plan, options.days);
+  print_instructions(std::cout, options, plan);
+  return std::cout.flush() ? 0 : 1;
+}
+
+}  // namespace
+
+}  // namespace troupe::tools::setup
+
+namespace troupe::tools {
+
+run_command add_init(CLI::App& app) {
+  auto options = std::make_shared<setup::init_options>();
+  auto& request = options->request;
+  auto* command = app.add_subcommand(
+      "init",
+      "Writes the files of a secured ensemble, and prints one line for each machine that installs them.\n"
+      "A later run adds the machines that it names and renews all certificates. It never replaces a secret.");
+  command->add_option("--dir", request.directory, "directory for the files, the CA and the secrets")
+      ->type_name("DIR")
+      ->required();
+  command
+      ->add_option("--repository", request.repository,
+                   "turns on encrypted backups to this directory, which all machines mount, or to s3://BUCKET/PREFIX")
+      ->type_name("PLACE");
+  command
+      ->add_option("--set", request.settings, "sets a configuration key of all nodes, such as memory=4GiB; repeatable")
+      ->type_name("KEY=VALUE")
+      ->allow_extra_args(false);
+  command->add_option("--days", options->days, "validity of the certificates in days (default: 365)")->type_name("N");
+  command->add_option("host", request.hosts, "host names or IP addresses by which clients and nodes reach the machines")
+      ->type_name("HOST");
+  command->footer(
+      "Examples:\n"
+      "  troupe init --dir=prod zoo1 zoo2 zoo3            a new ensemble\n"
+      "  troupe init --dir=prod zoo4                      adds a machine\n"
+      "  troupe init --dir=prod --repository=/backups     turns on backups\n"
+      "  troupe init --dir=prod                           renews the certificates\n");
+  return [options] { return setup::init_command(*options); };
+}
+
+}  // namespace troupe::tools

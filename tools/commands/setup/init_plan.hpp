@@ -1,0 +1,63 @@
+#pragma once
+/// What `troupe init` writes, decided without I/O. The layout of its directory:
+///
+///   DIR/common.conf     the settings of all nodes; the user may edit it
+///   DIR/members         a line "ID HOST" for each machine; the user may edit it
+///   DIR/ca.pem, ca.key, admin.pem, app.pem, peer-secret, backup.key
+///   DIR/prometheus.yml
+///   DIR/nodes/HOST/     what belongs into /etc/troupe on that machine; made from the files above by every run
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/config/configuration.hpp"
+
+namespace troupe::tools::setup {
+
+inline const std::string settings_file = "common.conf";
+inline const std::string members_file = "members";
+
+struct init_request {
+  std::filesystem::path directory;
+  std::vector<std::string> hosts;
+  std::vector<std::string> settings;  ///< KEY=VALUE
+  std::optional<std::string> repository;
+};
+
+/// The texts of the two files that an earlier run has written. A first run has neither.
+struct earlier_run {
+  std::optional<std::string> settings;
+  std::optional<std::string> members;
+};
+
+struct machine {
+  int id = 0;
+  std::string host;
+  bool is_new = false;  ///< the file `members` did not list it
+  std::filesystem::path directory;
+  std::string node_conf;
+};
+
+/// A file of random bytes, of which each machine gets a copy.
+struct shared_secret {
+  std::string file_name;
+  bool is_new = false;  ///< No node can have it yet. Otherwise a missing file is an error.
+};
+
+struct init_plan {
+  bool is_first_run = false;
+  std::vector<machine> machines;
+  std::vector<shared_secret> secrets;
+  std::string settings;
+  std::string members;
+  std::string prometheus_job;  ///< empty if the nodes have no `secure-metrics-port`
+  std::uint16_t peer_port = 0;
+  node_config config;  ///< of the first machine; the others differ only in `id`
+};
+
+/// Throws usage_error.
+init_plan plan_init(const init_request&, const earlier_run&);
+
+}  // namespace troupe::tools::setup
