@@ -77,6 +77,17 @@ class Running(OneNode):
         self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 2", "'/y/' is not a valid path")
         self.assertIsNone(self.client.exists("/x"))
 
+    def test_a_misspelled_key_is_refused_and_another_unknown_key_is_reported_once(self):
+        acl = '[{"scheme":"ip","id":"10.0.0.1","perms":"r"}]'
+        for key, meant in (("ACL", "acl"), ("acls", "acl"), ("aclList", "acl"), ("alc", "acl"), ("ttl_ms", "ttl"), ("Container", "container")):
+            file = self.write('{"path":"/x","data":"","%s":%s}' % (key, acl), "lines")
+            self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 1", f'"{key}" is unknown; write "{meant}"')
+        self.assertIsNone(self.client.exists("/x"))
+        file = self.write('{"path":"/x","data":"","note":1,"czxid":"0x1"}\n{"path":"/y","base64":"","note":2,"date":0}\n', "lines")
+        code, out, err = harness.run("import", f"--server={self.server}", file)
+        self.assertEqual((code, re.findall(r'line (\d): the unknown key "(\w+)"', err)), (0, [("1", "note"), ("2", "date")]), err)
+        self.assertIn("2 created", out)
+
     def test_containers_and_times_to_live_keep_their_kind_through_import_restore_and_export(self):
         lines = '{"path":"/k","data":"","container":true}\n{"path":"/k/t","data":"","ttl":3600000}\n'
         importing = ("import", f"--server={self.server}", self.write(lines, "lines"))

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <iostream>
 #include <memory>
+#include <set>
 #include <span>
 
 #include "actors/mirror/stale_import.hpp"
@@ -120,7 +121,7 @@ int import_zookeeper(const import_options& o) try {
 
 class connected_source final : public migration::import_source {
  public:
-  explicit connected_source(zkclient::client_options options) : client_(std::move(options)) {}
+  explicit connected_source(const zkclient::client_options& options) : client_(open_session(options)) {}
 
   zkclient::znode_source& znodes() override { return typed_; }
   std::optional<std::int64_t> probe(const migration::counter_probe& probe) override {
@@ -179,11 +180,20 @@ struct imported_lines {
 imported_lines read_lines(std::istream& in, const std::string& name, const std::string& top) {
   imported_lines out;
   std::size_t number = 0;
+  std::set<std::string> reported_keys;
+  const auto warn_of_key = [&](const std::string& key) {
+    constexpr std::size_t max_reported_keys = 20;
+    if (reported_keys.size() > max_reported_keys || !reported_keys.insert(key).second) return;
+    const auto place = "warning: " + name + ", line " + std::to_string(number);
+    complain(reported_keys.size() > max_reported_keys
+                 ? place + ": further unknown keys are ignored without a warning"
+                 : place + ": the unknown key \"" + printable(key) + "\" is ignored, here and in later lines");
+  };
   for (std::string line; std::getline(in, line);) {
     if (++number == 1 && line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);  // some editors mark UTF-8
     if (line.find_first_not_of(" \t\r") == std::string::npos || line.front() == '#') continue;
     try {
-      auto znode = parse_znode(line);
+      auto znode = parse_znode(line, warn_of_key);
       const bool is_wanted = top == "/" || znode.path == top || znode.path.starts_with(top + "/");
       if (!is_wanted && !top.starts_with(znode.path + "/")) continue;
       if (zkclient::has_masked_digest(znode.acl))
