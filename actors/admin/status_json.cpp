@@ -148,9 +148,14 @@ std::string status_json(const status::ensemble_status& now) {
   for (const auto& node : view.nodes) to["nodes"].push_back(node_value(view, node));
   const auto* backups = view.backups();
   to["backups"] = backups != nullptr ? backups_value(*backups) : status_value();
-  to["findings"] = status_value::array();
-  for (const auto& found : now.findings) to["findings"].push_back(finding_value(found));
+  to["findings"] = findings_json(now);
   return printable_json(to.dump(-1, ' ', false, status_value::error_handler_t::replace));
+}
+
+nlohmann::ordered_json findings_json(const status::ensemble_status& now) {
+  auto list = status_value::array();
+  for (const auto& found : now.findings) list.push_back(finding_value(found));
+  return list;
 }
 
 std::string encoded_status(status::ensemble_status now, const node_stats& stats) {

@@ -15,19 +15,19 @@
 #include "persistence/backup/operations/manual_restore_test.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
-#include "persistence/backup/ownership/timelines.hpp"
-#include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/worker/plan.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/file_io.hpp"
+#include "tools/commands/backup/backup_list.hpp"
 #include "tools/commands/backup/command_environment.hpp"
 #include "tools/commands/backup/process_id.hpp"
 #include "tools/commands/backup/short_help.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
+#include "tools/commands/common/json_output.hpp"
 #include "tools/commands/common/progress_bar.hpp"
 
 namespace troupe::tools {
@@ -49,12 +49,8 @@ struct backup_options {
   bool new_key = false;
   bool dry_run = false;
   bool all = false;
+  bool json = false;
 };
-
-std::string described(const backup::manifest& m, zxid_t end) {
-  return m.name + " " + utc_text(m.taken_ms) + " " + m.source + ", " + zxid_text(m.checkpoint) + " to " +
-         zxid_text(end) + ", " + std::to_string(m.bytes) + " bytes" + (m.key.empty() ? "" : ", key " + m.key);
-}
 
 /// A configuration may contain shell commands, so a file that a server has named counts only if this user or root controls it.
 node_source reported_configuration(const status::deployment& node) {
@@ -151,7 +147,7 @@ int take_now(backup_options& o) {
   } else {
     const auto made = with_progress("backup", [&](const auto& told) { return operation.execute(told); });
     last = made.last;
-    std::cout << described(made, last) << "\n";
+    std::cout << base_backup_text(made, last) << "\n";
   }
   if (last < plan.logged)
     complain("the transactions after " + zxid_text(last) + " up to " + zxid_text(plan.logged) +
@@ -159,46 +155,6 @@ int take_now(backup_options& o) {
   if (plan.owner_unknown)
     complain("the earlier backups in this repository have no history id; check that they are of this ensemble");
   return std::cout.flush() ? 0 : 1;
-}
-
-void print_coverage(const backup::store& from, const backup::contents& all, const backup::coverage& covered) {
-  for (const auto& range : covered.ranges) {
-    std::string end = "an unknown time";
-    try {
-      end = utc_text(backup::end_time_ms(from, all, range));
-    } catch (const persistence::storage_error& e) {
-      complain(e.what());
-    }
-    std::cout << "restorable from " << utc_text(range.first_ms) << " until " << end << " (" << zxid_text(range.first)
-              << ".." << zxid_text(range.last) << ")\n";
-    if (const auto* gap = covered.gap_after(range.last)) std::cout << gap->text() << "\n";
-  }
-}
-
-int list(const backup_options& o) {
-  command_environment env(o.place);
-  auto& from = env.repository();
-  const auto known_archived = backup::known_archived_zxid(env, o.place.configured_data());
-  const auto all = backup::list_known_repository(env, o.place.configured_data(), true);
-  const auto each_series = all.each_series();
-  for (const auto& series : each_series)
-    for (const auto& m : series.bases) std::cout << described(m, series.end_of(m)) << "\n";
-  const auto proof = from.last_proof();
-  if (proof)
-    std::cout << "last verified " << utc_text(proof->proven_ms) << ": " << proof->name << " up to "
-              << zxid_text(proof->last) << "\n";
-  for (const auto& earlier : each_series) {
-    if (earlier.series == all.series) break;
-    print_coverage(from, earlier, backup::intact_coverage_of(earlier));
-    std::cout << "the timeline ends at " << zxid_text(earlier.last_listed())
-              << ", and a new one begins that may use the same zxids\n";
-  }
-  print_coverage(from, all, backup::intact_coverage_of(all, known_archived));
-  if (const auto timelines = backup::timelines_of(all); timelines.size() > 1)
-    for (const auto& one : timelines)
-      std::cout << "timeline " << one.name << ": " << zxid_text(one.first) << " to " << zxid_text(one.last) << "\n";
-  if (all.bases.empty()) complain("the repository has no base backup: nothing can be restored");
-  return std::cout.flush() && all.unreadable.empty() ? 0 : 1;
 }
 
 int verify(const backup_options& o) {
@@ -293,6 +249,7 @@ run_command add_backup(CLI::App& app) {
   now->add_flag("--new-key", options->new_key, "encrypts with the given key although the repository's key is lost");
   now->add_flag("--dry-run", options->dry_run, "only prints what would be backed up, and what would be left out");
   auto* listing = add("list", "Prints the base backups, the time ranges that can be restored, and the gaps.");
+  add_json_flag(*listing, options->json);
   auto* verifying = add("verify", "Runs a restore test: loads a base backup and its archived log into memory.");
   auto* named =
       verifying->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
@@ -308,7 +265,8 @@ run_command add_backup(CLI::App& app) {
   auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");
   for (auto* one : {pruning, initializing})
     one->add_flag("--dry-run", options->dry_run, "only prints what would change");
-  for (auto* one : {now, listing, verifying, pruning, initializing}) shorten_help(*one, {"--data", "--all", "--keep"});
+  for (auto* one : {now, listing, verifying, pruning, initializing})
+    shorten_help(*one, {"--data", "--all", "--keep", "--json"});
   auto* serving = add_service(*command, *service);
   return [=] {
     if (*serving) backup_service::run(*service);
@@ -317,7 +275,7 @@ run_command add_backup(CLI::App& app) {
     if (*initializing || *pruning) require_no_drill(options->place);
     if (*now) return take_now(*options);
     if (*initializing) return init_repository(*options);
-    if (*listing) return list(*options);
+    if (*listing) return list_backups(options->place, options->json);
     return *verifying ? verify(*options) : prune(*options);
   };
 }

@@ -29,6 +29,7 @@
 #include "tools/commands/common/common_options.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
+#include "tools/commands/common/json_output.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -46,6 +47,7 @@ struct member_options {
   int id = 0;
   std::string address, clients;
   bool observer = false, remove_only = false, dry_run = false;
+  bool json = false;
   std::optional<std::uint32_t> weight, group;
   int patience_s = 60;
   int settling_s = 5;  ///< short, because a node that is down causes the same refusal
@@ -366,9 +368,26 @@ int check_joining_node(const member_options& o) {
   return 1;
 }
 
+json_value members_json(const zab::membership& now) {
+  auto list = json_value::array();
+  for (const auto& m : now.members) {
+    list.push_back({{"id", m.id},
+                    {"role", m.observer ? "observer" : "voter"},
+                    {"address", m.address.text()},
+                    {"clients", m.clients.port != 0 ? json_value(m.clients.text()) : json_value()},
+                    {"weight", m.weight},
+                    {"group", m.group != 0 ? json_value(m.group) : json_value()}});
+  }
+  return {{"members", std::move(list)}};
+}
+
 int list_members(const member_options& o) {
   auto of = open_session(or_local_node(o.where).connection());
-  print_members(members_of(of));
+  const auto now = members_of(of);
+  if (o.json)
+    print_json(members_json(now));
+  else
+    print_members(now);
   return std::cout.flush() ? 0 : 1;
 }
 
@@ -436,6 +455,7 @@ run_command add_member(CLI::App& app) {
         ->type_name("SECONDS");
   };
   auto* listing = add_one("list", "Lists the members.", false);
+  add_json_flag(*listing, options->json);
   auto* adding =
       add_one("add",
               "Adds a node to the ensemble. A voter is added only once it is in sync, so start it before or\n"

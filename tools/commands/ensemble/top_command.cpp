@@ -9,6 +9,7 @@
 #include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
+#include "tools/commands/common/json_output.hpp"
 #include "tools/commands/common/network_access.hpp"
 
 namespace troupe::tools {
@@ -17,6 +18,7 @@ namespace {
 struct top_options {
   ensemble_options ensemble;
   std::vector<std::string> http_addresses;
+  bool json = false;
 };
 
 void print_usage(const char* heading, const char* subject, const nlohmann::json& list) {
@@ -50,7 +52,8 @@ void print_top(const nlohmann::json& top) {
 int top_command(const top_options& options) {
   const auto& digests = options.ensemble.digests;
   if (digests.size() > 1) throw usage_error("top: an HTTP request has only one login; give --auth once");
-  bool all_answered = true;
+  auto nodes = json_value::array();
+  std::vector<std::string> errors;
   bool is_abridged = false;
   for (const auto& node : find_http_ports(options.ensemble, options.http_addresses)) {
     nlohmann::json top;
@@ -59,14 +62,20 @@ int top_command(const top_options& options) {
     if (const auto wrong = get_json(node, "/top", digests.empty() ? sasl : digests.front(), "clients", top);
         !wrong.empty()) {
       complain(wrong);
-      all_answered = false;
+      errors.push_back(wrong);
       continue;
     }
-    print_top(top);
+    if (options.json)
+      nodes.push_back(json_value(top));
+    else
+      print_top(top);
     is_abridged = is_abridged || !top.at("superuser").get<bool>();
   }
-  if (is_abridged) std::cout << "A superuser (--auth) also sees identities, tenants and protected paths.\n";
-  return std::cout.flush() && all_answered ? 0 : 1;
+  if (options.json)
+    print_json({{"nodes", std::move(nodes)}, {"errors", errors}});
+  else if (is_abridged)
+    std::cout << "A superuser (--auth) also sees identities, tenants and protected paths.\n";
+  return std::cout.flush() && errors.empty() ? 0 : 1;
 }
 
 }  // namespace
@@ -74,6 +83,7 @@ int top_command(const top_options& options) {
 run_command add_top(CLI::App& app) {
   auto options = std::make_shared<top_options>();
   auto* command = app.add_subcommand("top", "Prints the busiest clients and paths of each node in the last seconds.");
+  add_json_flag(*command, options->json);
   options->ensemble.add_to(*command);
   add_http_port_option(*command, options->http_addresses);
   return [options] { return top_command(*options); };

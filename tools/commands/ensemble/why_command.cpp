@@ -9,9 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/admin/status_json.hpp"
 #include "base/printable.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
+#include "tools/commands/common/json_output.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/ensemble/status_text.hpp"
 
@@ -21,6 +23,7 @@ namespace {
 struct why_options {
   std::string session;  ///< as clients and logs print it; empty: whatever happened
   bool slow = false;    ///< in its place: requests that were slow
+  bool json = false;
   ensemble_options ensemble;
   std::vector<std::string> http_addresses;
 };
@@ -29,7 +32,7 @@ struct told_event {
   std::int64_t at_ms;
   int node;
   std::string text;
-  bool of_node;
+  std::string kind;  ///< "node", "session" or "slow-request"
   std::string session;
 };
 
@@ -48,7 +51,7 @@ std::string ask_why(const http_port& node, const std::string& question, std::vec
   nlohmann::json told;
   if (auto wrong = get_json(node, "/why?" + question, {}, "events", told); !wrong.empty()) return wrong;
   for (const auto& one : told["events"])
-    events.push_back({one["at_ms"], told["node"], one["text"], one["kind"] == "node", one["session"]});
+    events.push_back({one["at_ms"], told["node"], one["text"], one["kind"], one["session"]});
   return {};
 }
 
@@ -75,15 +78,36 @@ const char* nothing_known(const why_options& options) {
   return options.session.empty() ? "There were no events" : "No node has events of this session";
 }
 
-/// The current findings, as the best informed of the nodes sees them.
-void print_current_findings(const std::vector<http_port>& ports) try {
+/// As the best informed of the nodes sees it. It has no findings if no node reports it.
+status::ensemble_status current_status(const std::vector<http_port>& ports) try {
   operations::named_ensemble named;
   for (const auto& port : ports) named.nodes.push_back({.http = port});
   network_access access;
-  const auto now = operations::survey(named, access).now;
-  std::cout << findings_text(now.findings, now.view.now_ms);
+  return operations::survey(named, access).now;
 } catch (const operations::unknown_state&) {
   // Earlier releases have events but no findings, and a node that has not answered is reported already.
+  return {};
+}
+
+void print_events(const std::vector<told_event>& events, bool names_sessions) {
+  for (const auto& one : events) {
+    const bool is_of_node = one.kind == "node";
+    std::cout << moment_text(one.at_ms) << "  node " << one.node << (is_of_node ? " " : ": ");
+    if (!is_of_node && names_sessions) std::cout << "session " << one.session << " ";
+    std::cout << printable(one.text) << "\n";
+  }
+}
+
+json_value why_events_json(const std::vector<told_event>& events) {
+  auto list = json_value::array();
+  for (const auto& one : events) {
+    list.push_back({{"at_ms", one.at_ms},
+                    {"node", one.node},
+                    {"kind", one.kind},
+                    {"session", one.kind == "node" ? json_value() : json_value(one.session)},
+                    {"text", one.text}});
+  }
+  return list;
 }
 
 /// Exit code 1: nothing is known, or a node did not answer.
@@ -91,7 +115,7 @@ int why_command(const why_options& options) {
   const auto question = question_of(options);
   std::vector<told_event> events;
   std::vector<http_port> answering;
-  bool all_answered = true;
+  std::vector<std::string> errors;
   for (const auto& where : find_http_ports(options.ensemble, options.http_addresses)) {
     const auto wrong = ask_why(where, question, events);
     if (wrong.empty()) {
@@ -99,19 +123,21 @@ int why_command(const why_options& options) {
       continue;
     }
     complain(wrong);
-    all_answered = false;
+    errors.push_back(wrong);
   }
   // An expiry ends the connection, at another node and often within the same millisecond: the cause stands first.
   const auto place = [](const told_event& one) { return std::pair(one.at_ms, !one.text.starts_with("expired")); };
   std::stable_sort(events.begin(), events.end(), [&](auto& a, auto& b) { return place(a) < place(b); });
-  for (const auto& one : events) {
-    std::cout << moment_text(one.at_ms) << "  node " << one.node << (one.of_node ? " " : ": ");
-    if (!one.of_node && question == "lately") std::cout << "session " << one.session << " ";
-    std::cout << printable(one.text) << "\n";
+  const bool is_overview = question == "lately";
+  const auto now = is_overview ? current_status(answering) : status::ensemble_status{};
+  if (options.json) {
+    print_json({{"events", why_events_json(events)}, {"findings", admin::findings_json(now)}, {"errors", errors}});
+  } else {
+    print_events(events, is_overview);
+    if (events.empty() && errors.empty()) std::cout << nothing_known(options) << " in the last 15 minutes.\n";
+    std::cout << findings_text(now.findings, now.view.now_ms);
   }
-  if (events.empty() && all_answered) std::cout << nothing_known(options) << " in the last 15 minutes.\n";
-  if (question == "lately") print_current_findings(answering);
-  return std::cout.flush() && all_answered && !events.empty() ? 0 : 1;
+  return std::cout.flush() && errors.empty() && !events.empty() ? 0 : 1;
 }
 
 }  // namespace
@@ -124,6 +150,7 @@ run_command add_why(CLI::App& app) {
                                      "disconnected, and the current findings.");
   command->add_option("session", options->session, "a session id, such as 0x1000a2b3c4d0001")->type_name("SESSION");
   command->add_flag("--slow", options->slow, "requests that took longer than slow-request, and where the time went");
+  add_json_flag(*command, options->json);
   options->ensemble.add_to(*command);
   add_http_port_option(*command, options->http_addresses);
   return [options] { return why_command(*options); };
