@@ -1,12 +1,10 @@
 #include "actors/io/tls_stream.hpp"
 
-#include <arpa/inet.h>
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/sslerr.h>
 #include <openssl/x509v3.h>
-#include <strings.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -25,46 +23,6 @@ constexpr std::size_t read_ahead_bytes = 2 * record_bytes;
 /// OpenSSL judges a call by what stands in the thread's list. To look at it is cheaper than to clear it.
 void forget_complaints() {
   if (ERR_peek_error() != 0) ERR_clear_error();
-}
-
-std::string address_text(const ASN1_OCTET_STRING& address) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  const int family = ASN1_STRING_length(&address) == sizeof(in_addr) ? AF_INET : AF_INET6;
-  return ::inet_ntop(family, ASN1_STRING_get0_data(&address), text.data(), text.size()) != nullptr ? text.data() : "?";
-}
-
-/// Somebody else wrote it: nothing in it ends the line or moves the cursor.
-std::string harmless(const ASN1_STRING& name) {
-  constexpr int longest = 64;
-  std::string text(reinterpret_cast<const char*>(ASN1_STRING_get0_data(&name)),
-                   static_cast<std::size_t>(std::min(ASN1_STRING_length(&name), longest)));
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
-  return text;
-}
-
-using general_names = std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)>;
-
-general_names alternative_names(const X509* certificate) {
-  return {static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
-          GENERAL_NAMES_free};
-}
-
-/// OpenSSL ignores a wildcard that only one label follows. Java accepts it, and the names of a Kubernetes service need it:
-/// "*.peers" for "node-0.peers".
-bool has_short_wildcard_for(const X509* certificate, const std::string& host) {
-  const auto dot = host.find('.');
-  if (dot == 0 || dot == std::string::npos || dot + 1 == host.size() || dot != host.rfind('.')) return false;
-  const auto wanted = "*" + host.substr(dot);
-  const auto names = alternative_names(certificate);
-  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const auto* name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_DNS || static_cast<std::size_t>(ASN1_STRING_length(name->d.dNSName)) != wanted.size())
-      continue;
-    const auto* text = reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName));
-    if (::strncasecmp(text, wanted.c_str(), wanted.size()) == 0) return true;
-  }
-  return false;
 }
 
 }  // namespace
@@ -259,28 +217,6 @@ void tls_stream::say_goodbye() {
   if (!trouble_.empty()) return;  // OpenSSL forbids it after a failure
   SSL_shutdown(ssl_.get());
   forget_complaints();
-}
-
-bool tls_stream::is_for(const std::string& host) const {
-  auto* certificate = SSL_get0_peer_certificate(ssl_.get());
-  if (certificate == nullptr) return false;
-  return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-         X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1 ||
-         has_short_wildcard_for(certificate, host);
-}
-
-std::string tls_stream::names_of_other_end() const {
-  const auto* certificate = SSL_get0_peer_certificate(ssl_.get());
-  if (certificate == nullptr) return "nobody";
-  const auto names = alternative_names(certificate);
-  std::string text;
-  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const auto* name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_DNS && name->type != GEN_IPADD) continue;
-    text += text.empty() ? "" : ", ";
-    text += name->type == GEN_DNS ? harmless(*name->d.dNSName) : address_text(*name->d.iPAddress);
-  }
-  return text.empty() ? "no name" : text;
 }
 
 }  // namespace troupe::io

@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <utility>
 
-#include "actors/io/tls_client.hpp"
 #include "base/clock.hpp"
 #include "base/text.hpp"
 #include "schema/limit_errors.hpp"
@@ -90,7 +89,7 @@ void client::discard_connection() {
 
 void client::lose(const std::string& why) {
   discard_connection();
-  throw connection_lost(server_ + ": " + why);
+  throw connection_lost(server_ + ": " + (lacks_login_ ? text_of(login_required) : why));
 }
 
 void client::lose(const socket_error& failure) {
@@ -115,9 +114,7 @@ void client::connect(const std::string& server) try {
   const auto port = parse_integer<std::uint16_t>(server.substr(colon + 1));
   if (!port) lose("the port is not a number from 1 to 65535");
   adopt(connect_to(resolve_host(host, *port), connect_timeout_ms));
-  if (options_.tls.authorities.empty()) return;
-  const auto& tls = socket_->start_tls(*io::tls_client_context(options_.tls.authorities, options_.tls.certificate, {}));
-  if (!tls.is_for(host)) lose("its certificate is for " + tls.names_of_other_end() + ", not for " + host);
+  options_.tls.secure(*socket_, {host, *port}, tls_use::session);
 } catch (const socket_error& e) {
   lose(e);
 }
@@ -198,6 +195,7 @@ void client::receive() try {
     const auto size = connected().receive(piece.data(), piece.size());
     // With TLS, the last reply and the close come in one `receive`. The next one reports the close.
     if (size == 0 && has_frame()) return;
+    if (size == 0 && lacks_login_) lose("closed the connection");
     if (size == 0) {
       discard_connection();
       throw connection_closed(server_ + ": closed the connection: the server is not serving, or refused a request");
@@ -248,6 +246,7 @@ void client::take_frame() {
   const auto xid = in.i32();
   const auto zxid = in.i64();
   const auto error = static_cast<zk::err>(in.i32());
+  lacks_login_ = lacks_login_ || error == login_required;
   if (xid == zk::xid_watch_event) {
     watch_event event;
     event.type = static_cast<zk::event>(in.i32());
@@ -327,28 +326,6 @@ bool client::idle(std::chrono::milliseconds most, int other) {
     if (waited[1].revents != 0) return true;
     if (waited[0].revents != 0) receive();
     if (clock::now() >= end && !has_frame()) return false;
-  }
-}
-
-std::string text_of(zk::err e) {
-  constexpr std::int32_t session_closed_require_auth = -124;
-  if (static_cast<std::int32_t>(e) == session_closed_require_auth)
-    return "the server enforces an authentication scheme with which this client has not logged in";
-  switch (e) {
-    case zk::err::no_auth:
-      return "not allowed by its ACL (--auth=USER:PASSWORD gives an identity)";
-    case zk::err::no_node:
-      return "the znode or its parent does not exist";
-    case zk::err::bad_version:
-      return "another client changed the znode concurrently";
-    case zk::err::node_exists:
-      return "another client created the znode concurrently";
-    case zk::err::invalid_acl:
-      return "its ACL is refused";
-    case zk::err::no_children_for_ephemerals:
-      return "its parent is ephemeral";
-    default:
-      return "error " + std::to_string(static_cast<std::int32_t>(e));
   }
 }
 

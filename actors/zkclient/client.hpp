@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/zkclient/client_tls.hpp"
 #include "actors/zkclient/connection.hpp"
 #include "actors/zkclient/sasl_login.hpp"
 #include "schema/jute.hpp"
@@ -19,12 +20,19 @@
 
 namespace troupe::zkclient {
 
+/// The error of a server that enforces an authentication scheme with which the client has not logged in.
+inline constexpr auto login_required = static_cast<zk::err>(-124);
+
 /// The connection is gone, or there never was one. Of requests without an answer nobody knows whether they were carried out.
 struct connection_lost : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 /// A server has accepted the connection and then closed it, as one without a quorum does.
 struct connection_closed : connection_lost {
+  using connection_lost::connection_lost;
+};
+/// A client without TLS has dialed a port that requires it.
+struct tls_required : connection_lost {
   using connection_lost::connection_lost;
 };
 /// The servers have ended the session: its ephemeral znodes and watches are gone.
@@ -57,12 +65,7 @@ struct client_options {
   };
   std::vector<identity> identities;
   sasl_login sasl{};
-  /// PEM files, for servers' ports with TLS.
-  struct tls_files {
-    std::string authorities;  ///< who signs their certificates; empty: no TLS
-    std::string certificate;  ///< our own, with its key, if they ask for one
-  };
-  tls_files tls;
+  client_tls tls;
   int session_timeout_ms = 30'000;
   /// A live server replies before it would expire the session.
   int reply_timeout_s = 15;
@@ -148,11 +151,13 @@ class client {
   std::size_t unanswered_pings_ = 0;
   bool pinged_for_reply_ = false;  ///< for the oldest request in `waiting_`
   bool logged_in_ = false;
+  bool lacks_login_ =
+      false;  ///< the server has answered with login_required, and closes the connection for that reason
   bool had_event_ = false;
   clock::time_point last_sent_{}, last_heard_{};
 };
 
-/// What an error code means, for messages.
+/// What an error code means, and what to do about it, for messages.
 std::string text_of(zk::err);
 
 }  // namespace troupe::zkclient

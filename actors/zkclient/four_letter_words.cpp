@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <future>
+#include <sstream>
 
-#include "actors/io/tls_client.hpp"
 #include "base/clock.hpp"
 
 namespace troupe::zkclient {
@@ -15,32 +15,8 @@ namespace {
 
 constexpr int max_connect_ms = 5000;
 
-std::shared_ptr<SSL_CTX> tls_context_for(const word_port& port) {
-  if (!port.tls.authorities.empty()) return io::tls_client_context(port.tls.authorities, port.tls.certificate, {});
-  if (!port.node_tls) return nullptr;
-  try {
-    auto context = port.node_tls();
-    // The CAs of a node's clients need not have signed its own certificate, so check_server_certificate decides.
-    SSL_CTX_set_verify(context.get(), SSL_VERIFY_NONE, nullptr);
-    return context;
-  } catch (const std::runtime_error& e) {
-    throw socket_error(e.what());
-  }
-}
-
-void check_server_certificate(const io::tls_stream& stream, const word_port& port) {
-  const auto* presented = SSL_get0_peer_certificate(stream.ssl());
-  if (presented == nullptr) throw socket_error("it has presented no certificate");
-  const auto* own = SSL_CTX_get0_certificate(SSL_get_SSL_CTX(stream.ssl()));
-  if (port.node_tls && own != nullptr && X509_cmp(presented, own) == 0) return;
-  if (const auto result = SSL_get_verify_result(stream.ssl()); result != X509_V_OK)
-    throw socket_error(std::string("its certificate is not trusted: ") + X509_verify_cert_error_string(result));
-  if (stream.is_for(port.where.host) || (!port.other_name.empty() && stream.is_for(port.other_name))) return;
-  throw socket_error("its certificate is for " + stream.names_of_other_end() + ", not for " + port.where.host);
-}
-
 std::string converse(connection& server, const word_port& port, const std::string& word, std::size_t max_answer_bytes) {
-  if (const auto context = tls_context_for(port)) check_server_certificate(server.start_tls(*context), port);
+  port.tls.secure(server, port.where, port.use);
   server.send(word);
   std::string answer;
   std::vector<char> buffer(64 << 10);
@@ -51,6 +27,23 @@ std::string converse(connection& server, const word_port& port, const std::strin
     if (e.number != ECONNRESET || answer.empty()) throw;
   }
   return answer;
+}
+
+/// A server without a quorum closes a session's connection too, but it answers a four-letter word, if only to refuse it.
+bool serves_only_tls(const endpoint& where) try {
+  // After a failed handshake, a node delays the next one by a second.
+  constexpr int timeout_ms = 3000;
+  constexpr std::size_t max_answer_bytes = 64 << 10;
+  constexpr char alert_record = 0x15;
+  const auto plain = exchange_word({where}, "srvr\n", timeout_ms, max_answer_bytes).answer.value_or("");
+  if (!plain.empty()) return plain.front() == alert_record;
+  const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  if (!context) return false;
+  connection server(connect_to(resolve_host(where.host, where.port), timeout_ms), {timeout_ms, "timed out"});
+  server.start_tls(*context);
+  return true;
+} catch (const socket_error& e) {
+  return e.number == EPROTO;
 }
 
 }  // namespace
@@ -69,6 +62,18 @@ word_result exchange_word(const word_port& port, const std::string& word, int ti
     }
   }
   return {std::nullopt, problem};
+}
+
+void check_for_tls_ports(const client_options& options) {
+  std::istringstream servers(options.servers);
+  for (std::string server; std::getline(servers, server, ',');) {
+    const auto address = parse_endpoint(server);
+    if (!address || options.tls.is_used_at(*address) || !serves_only_tls(*address)) continue;
+    throw tls_required(
+        server +
+        ": this port requires TLS; give --tls-ca=FILE, and --tls-certificate=FILE if the server asks for "
+        "a client certificate");
+  }
 }
 
 bool accepts_connections(const endpoint& where, int timeout_ms) try {
@@ -91,8 +96,8 @@ std::string client::ask_once(client_options options, std::string_view bytes) {
   constexpr std::size_t max_answer_bytes = 64 << 20;
   const auto address = parse_endpoint(options.servers);
   if (!address) throw connection_lost("'" + options.servers + "' is not HOST:PORT");
-  auto result = exchange_word({*address, std::move(options.tls)}, std::string(bytes), options.reply_timeout_s * 1000,
-                              max_answer_bytes);
+  auto result = exchange_word({*address, std::move(options.tls), tls_use::session}, std::string(bytes),
+                              options.reply_timeout_s * 1000, max_answer_bytes);
   if (!result.answer) throw connection_lost(options.servers + ": " + result.problem);
   if (result.answer->empty())
     throw connection_closed(options.servers +

@@ -1,10 +1,6 @@
 #pragma once
 /// Requests to a client port that need no session: four-letter words, and the orders of a live migration.
 
-#include <openssl/types.h>
-
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -15,14 +11,10 @@ namespace troupe::zkclient {
 
 struct word_port {
   endpoint where;
-  client_options::tls_files tls{};
-  /// Used if `tls` is empty: loads a node's TLS files. The port must present that node's certificate, or one of its CAs.
-  std::function<std::shared_ptr<SSL_CTX>()> node_tls{};
-  std::string other_name{};  ///< the port's certificate may be for this host instead
+  client_tls tls{};
+  tls_use use = tls_use::request;
 
-  bool uses_tls() const { return !tls.authorities.empty() || node_tls != nullptr; }
-  /// Another port, asked with the same TLS files.
-  word_port at(const endpoint& address) const { return {address, tls, node_tls}; }
+  bool uses_tls() const { return tls.is_used_at(where); }
 };
 
 struct word_result {
@@ -32,6 +24,10 @@ struct word_result {
 
 /// Returns all that the server sends before it closes the connection. The timeout is for the whole exchange.
 word_result exchange_word(const word_port&, const std::string& word, int timeout_ms, std::size_t max_answer_bytes);
+
+/// Explains why a client has got no session: throws tls_required if it uses no TLS at a server whose port serves only TLS.
+/// It makes up to two connections to each server.
+void check_for_tls_ports(const client_options&);
 
 /// Sends nothing.
 bool accepts_connections(const endpoint&, int timeout_ms);

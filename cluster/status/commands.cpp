@@ -205,6 +205,8 @@ std::string node_commands::for_node_with_input(const std::string& arguments) con
 
 std::string node_commands::for_http_port(const std::string& arguments) const {
   if (http_url_.empty()) return {};
+  // Only the configuration has the certificate by which a command recognizes the node on loopback.
+  if (http_url_.starts_with("https://")) return for_node(arguments);
   return on_node("troupe " + arguments + " --node=" + shell_word(http_url_));
 }
 

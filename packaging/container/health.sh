@@ -16,6 +16,11 @@ read_client_address() {
     [ ! -e "$jaas_file" ] || node_options+=("-D$jaas_property=$jaas_file")
     # A file that is incomplete without the container's arguments leaves the defaults.
     config=$(troupe node "${node_options[@]}" --print-config 2> /dev/null) || true
+  elif has_mounted_node_conf; then
+    node_options=(--config-file=/etc/troupe/node.conf)
+    config=$(troupe node "${node_options[@]}" --print-config 2> /dev/null) || true
+    # The container's arguments may move a port without TLS back to the default.
+    grep -qx 'client-port = 0' <<< "$config" || config=
   fi
   host=$(sed -n 's/^client-address = "\(.*\)"$/\1/p' <<< "$config")
   port=$(sed -n 's/^client-port = //p' <<< "$config")

@@ -26,6 +26,18 @@ class DefaultEnsemble(harness.CommandTest):
             self.assertIn(text, out)
         self.assert_refused(harness.run("member", "remove", "1"), "no ensemble was specified")
 
+        # A node with only a TLS port runs beside the server at the default port.
+        secure = self.dir / "secure"
+        self.addCleanup(harness.run, "down", f"--dir={secure}")
+        self.assertEqual(harness.run("up", "--secure", f"--dir={secure}", "--nodes=1", "--base-port=2281", "--set=ballast=false")[0], 0)
+        os.environ["TROUPE_OPTIONS"] = f"--config-file={secure}/node-1/node.conf"
+        self.assertEqual(harness.run("cli", "whoami")[:2], (0, "Auth scheme: User\nip: 127.0.0.1\n"))
+        self.assertEqual(harness.run("down", place)[0], 0)
+        code, out, err = harness.run("cli", "whoami")
+        self.assertEqual(code, 0, err)
+        self.assertIn("x509: ", out)
+        self.assertNotIn("super", out)
+
 
 if __name__ == "__main__":
     harness.main()

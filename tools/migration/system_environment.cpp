@@ -89,7 +89,9 @@ bool remote_nodes::has_login_for(const std::string& scheme) const {
   const auto suffices = [&](const auto& one) { return one.scheme == scheme || one.scheme == "operator"; };
   if (std::ranges::any_of(options_.identities, suffices)) return true;
   if (scheme == "sasl") return !options_.sasl.user.empty() || options_.sasl.kerberos.has_value();
-  return scheme == "x509" && !options_.tls.authorities.empty() && !options_.tls.certificate.empty();
+  // Without CA certificates from the user, TLS means the files of a node, which include a certificate.
+  const auto& tls = options_.tls;
+  return scheme == "x509" && tls.is_used() && (!tls.certificate.empty() || tls.authorities.empty());
 }
 
 std::vector<std::string> remote_nodes::addresses() const { return zoo::split_list(options_.servers); }
@@ -162,8 +164,7 @@ std::string remote_way_back::exchange(const std::string& address, const std::str
   constexpr std::size_t max_answer_bytes = std::size_t{64} << 20;
   const auto where = parse_endpoint(address);
   if (!where) throw unreachable("'" + address + "' is not HOST:PORT");
-  auto port = own_port_.value_or(zkclient::word_port{*where, nodes_.options_for(address).tls});
-  if (port.where.text() != address) port = port.at(*where);
+  const zkclient::word_port port{*where, nodes_.options_for(address).tls};
   auto result = zkclient::exchange_word(port, request, status_timeout_s * 1'000, max_answer_bytes);
   if (!result.answer) throw unreachable(address + ": " + result.problem);
   if (result.answer->empty()) throw unreachable(address + ": closed the connection without an answer");

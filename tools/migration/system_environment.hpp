@@ -60,10 +60,8 @@ class remote_zookeeper final : public zookeeper_access {
 
 class remote_way_back final : public way_back_environment {
  public:
-  /// `own_port` is that of this machine's node. Its TLS files serve for the other nodes too.
-  remote_way_back(remote_nodes nodes, std::optional<zkclient::word_port> own_port,
-                  zkclient::client_options::tls_files zookeeper_tls)
-      : nodes_(std::move(nodes)), own_port_(std::move(own_port)), zookeeper_tls_(std::move(zookeeper_tls)) {}
+  remote_way_back(remote_nodes nodes, zkclient::client_tls zookeeper_tls)
+      : nodes_(std::move(nodes)), zookeeper_tls_(std::move(zookeeper_tls)) {}
   std::vector<std::string> node_addresses() const override { return nodes_.addresses(); }
   commit::way_back_answer ask_node(const std::string& address, commit::way_back_order) override;
   server_report ask_successor(const std::string& address) override;
@@ -75,8 +73,7 @@ class remote_way_back final : public way_back_environment {
   std::string exchange(const std::string& address, const std::string& request) const;
 
   remote_nodes nodes_;
-  std::optional<zkclient::word_port> own_port_;
-  zkclient::client_options::tls_files zookeeper_tls_;
+  zkclient::client_tls zookeeper_tls_;
 };
 
 class local_files final : public zookeeper_files {

@@ -4,7 +4,6 @@
 #include <sstream>
 
 #include "actors/client/core/framing.hpp"
-#include "actors/io/tls_client.hpp"
 #include "base/text.hpp"
 #include "schema/client.capnp.h"
 #include "schema/endpoint.hpp"
@@ -27,12 +26,7 @@ class actor_port_session {
       : socket_(zkclient::connect_to(resolve_host(node.host, node.port), actor_port_connect_ms),
                 {options.reply_timeout_s * std::int64_t{1000},
                  "no reply in " + std::to_string(options.reply_timeout_s) + " s", INT64_MAX, options.interrupted}) {
-    if (!options.tls.authorities.empty()) {
-      const auto& tls =
-          socket_.start_tls(*io::tls_client_context(options.tls.authorities, options.tls.certificate, {}));
-      if (!tls.is_for(node.host))
-        throw socket_error("its certificate is for " + tls.names_of_other_end() + ", not for " + node.host);
-    }
+    options.tls.secure(socket_, node, zkclient::tls_use::session);
     open(options);
     log_in(node, options);
   }

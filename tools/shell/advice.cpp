@@ -56,6 +56,9 @@ std::string who_may(const std::string& path, znodes& nodes) {
 
 std::string advice_for(const refusal& refused, znodes& nodes) try {
   const auto& path = refused.path;
+  if (refused.code == zkclient::login_required)
+    return "The server admits only clients that have logged in (enforce-auth-schemes). Give --sasl=USER:PASSWORD, "
+           "--jaas, --kerberos, --auth or --tls-certificate, or the --config-file of a node that has a peer-secret";
   if (path.empty()) return "";
   switch (refused.code) {
     case zk::err::no_node:
@@ -90,6 +93,8 @@ std::string advice_for(const connection_lost& lost) {
   if (dynamic_cast<const not_connected*>(&lost) != nullptr) return "connect starts a new session";
   if (dynamic_cast<const unknown_outcome*>(&lost) != nullptr)
     return "Check the outcome before you retry: get, stat and ls work as soon as a server is available";
+  if (dynamic_cast<const zkclient::tls_required*>(&lost) != nullptr)
+    return "On the machine of a node, --config-file=FILE uses that node's TLS files";
   if (dynamic_cast<const zkclient::connection_closed*>(&lost) != nullptr)
     return "A server that closes the connection immediately has no quorum, or `troupe migrate back` holds its writes "
            "and new sessions. `troupe status --server=HOST:PORT` shows which";

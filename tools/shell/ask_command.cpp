@@ -16,7 +16,7 @@ namespace {
 std::string actor_ports_for(shell& in, const arguments& given) {
   if (given.has("s")) return given.value("s");
   const auto& session = in.current_session();
-  const std::string key = session.options().tls.authorities.empty() ? "actor-port" : "secure-actor-port";
+  const std::string key = session.options().tls.is_used() ? "secure-actor-port" : "actor-port";
   // After `connect`, the configuration may be that of another ensemble.
   if (!in.options().actor_ports || session.servers() != in.options().session.servers)
     throw command_error(

@@ -1,7 +1,9 @@
 #include "tools/shell/session.hpp"
 
+#include <map>
 #include <thread>
 
+#include "actors/zkclient/four_letter_words.hpp"
 #include "base/text.hpp"
 #include "tools/shell/paths.hpp"
 
@@ -10,6 +12,31 @@ namespace troupe::tools::cli {
 namespace {
 
 constexpr std::chrono::milliseconds pause_between_tries{100};
+
+/// As in ZooKeeper's KeeperException.
+std::string name_of_code(zk::err code) {
+  static const std::map<std::int32_t, const char*> names{
+      {-1, "SystemError"},
+      {-2, "RuntimeInconsistency"},
+      {-3, "DataInconsistency"},
+      {-4, "ConnectionLoss"},
+      {-5, "MarshallingError"},
+      {-6, "Unimplemented"},
+      {-7, "OperationTimeout"},
+      {-100, "APIError"},
+      {-112, "Session expired"},
+      {-113, "Invalid callback"},
+      {-115, "AuthFailed"},
+      {-118, "Session moved"},
+      {-120, "Ephemeral node on local session"},
+      {-121, "No such watcher"},
+      {-123, "Reconfig is disabled"},
+      {-124, "Session closed because client failed to authenticate"},
+      {-127, "Op throttled due to high load"},
+  };
+  const auto found = names.find(static_cast<std::int32_t>(code));
+  return found != names.end() ? found->second : zkclient::text_of(code);
+}
 
 std::string text_of_refusal(zk::err code, const std::string& path) {
   switch (code) {
@@ -36,26 +63,12 @@ std::string text_of_refusal(zk::err code, const std::string& path) {
     default:
       break;
   }
-  const auto number = static_cast<std::int32_t>(code);
-  constexpr std::int32_t no_quorum_of_new_config = -13, reconfig_in_progress = -14, reconfig_disabled = -123;
-  if (number == no_quorum_of_new_config)
+  if (code == zk::err::new_config_no_quorum)
     return "No quorum of new config is connected and up-to-date with the leader of last committed config - try "
-           "invoking "
-           "reconfiguration after new servers are connected and synced";
-  if (number == reconfig_in_progress)
+           "invoking reconfiguration after new servers are connected and synced";
+  if (code == zk::err::reconfig_in_progress)
     return "Another reconfiguration is in progress -- concurrent reconfigs not supported (yet)";
-  std::string name = number == reconfig_disabled              ? "Reconfig is disabled"
-                     : code == zk::err::unimplemented         ? "Unimplemented"
-                     : code == zk::err::no_watcher            ? "No such watcher"
-                     : code == zk::err::session_expired       ? "Session expired"
-                     : code == zk::err::session_moved         ? "Session moved"
-                     : code == zk::err::auth_failed           ? "AuthFailed"
-                     : code == zk::err::marshalling_error     ? "MarshallingError"
-                     : code == zk::err::operation_timeout     ? "OperationTimeout"
-                     : code == zk::err::runtime_inconsistency ? "RuntimeInconsistency"
-                     : code == zk::err::system_error          ? "SystemError"
-                                                              : "error " + std::to_string(number);
-  return "KeeperErrorCode = " + name + (path.empty() ? "" : " for " + path);
+  return "KeeperErrorCode = " + name_of_code(code) + (path.empty() ? "" : " for " + path);
 }
 
 /// What may be asked again, since it changes nothing.
@@ -138,14 +151,18 @@ client& session::connection() {
   for (;;) try {
       connect();
       return *client_;
-    } catch (const connection_lost&) {
-      if (std::chrono::steady_clock::now() >= end) throw;
+    } catch (const connection_lost& lost) {
+      if (std::chrono::steady_clock::now() >= end) {
+        const bool was_closed = dynamic_cast<const zkclient::connection_closed*>(&lost) != nullptr;
+        if (was_closed && ticket_.id == 0) zkclient::check_for_tls_ports(client_options_for_servers());
+        throw;
+      }
       if (listener_.interrupted && listener_.interrupted()) throw interrupted();
       std::this_thread::sleep_for(pause_between_tries);
     }
 }
 
-void session::connect() {
+client_options session::client_options_for_servers() const {
   client_options to;
   to.servers = with_ports(options_.servers.substr(0, options_.servers.find('/')));
   to.identities = options_.identities;
@@ -155,6 +172,11 @@ void session::connect() {
   to.read_only = options_.read_only;
   to.session = ticket_;
   to.interrupted = listener_.interrupted;
+  return to;
+}
+
+void session::connect() {
+  auto to = client_options_for_servers();
   to.on_event = [this](const watch_event& event) {
     set_watches.fired(event.type, event.path);
     auto mine = event;

@@ -45,7 +45,7 @@ struct session_options {
   bool patient = false;  ///< waits for servers as long as `timeout_ms`, instead of asking each of them once
   std::vector<client_options::identity> identities;
   zkclient::sasl_login sasl;
-  client_options::tls_files tls;
+  zkclient::client_tls tls;
 };
 
 class session {
@@ -84,6 +84,7 @@ class session {
   watches set_watches;  ///< by paths on the server
 
  private:
+  client_options client_options_for_servers() const;
   void connect();
   void drop();  ///< the connection, not the session
   std::chrono::milliseconds patience() const;

@@ -2,10 +2,15 @@
 /// Everything that the status survey asks of the network, the file system and the clock.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
 #include "schema/endpoint.hpp"
+
+namespace troupe::zkclient {
+struct tls_setup;
+}
 
 namespace troupe::operations {
 
@@ -15,6 +20,9 @@ struct http_port {
   std::string authorities{};  ///< PEM file of CA certificates; empty: those that this machine trusts
   std::string certificate{};  ///< PEM file of the client's certificate and key; may be empty
   std::string problem{};      ///< why the port cannot be asked; empty: it can
+  std::string member_host{};  ///< the node's host in `members`, which its certificate may name in place of `where`
+  /// Replaces `authorities`, for a node whose configuration the command has read.
+  std::function<zkclient::tls_setup()> load_node_files{};
 };
 
 class node_access {

@@ -72,13 +72,14 @@ http_port http_port_of(const surveyed_ensemble& surveyed, const status::node_ent
   const auto* member = view.members.find(node.id);
   if (node.id != view.self && member == nullptr)
     return {.problem = name + " is not a member; --node=HOST:PORT names its HTTP port"};
+  if (member != nullptr) port.member_host = member->address.host;
   const bool is_on_asked_machine = node.id == view.self || is_loopback(member->address.host);
   const auto& machine = is_on_asked_machine ? surveyed.answered_at.host : member->address.host;
   if (is_wildcard(port.where)) port.where.host = machine;
   // The answer would be that of a node on this machine.
   if (is_loopback(port.where.host) && !is_loopback(machine))
-    port.problem =
-        name + " serves HTTP only on loopback; run this command on " + machine + " with --node=" + port.where.text();
+    port.problem = name + " serves HTTP only on loopback; run this command on " + machine +
+                   (port.tls ? " with its --config-file, and without --server" : " with --node=" + port.where.text());
   return port;
 }
 

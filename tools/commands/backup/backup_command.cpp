@@ -73,6 +73,7 @@ node_source reported_configuration(const status::deployment& node) {
 
 /// With only --server, the repository is that of the node which answers there.
 void find_repository(backup_options& o) {
+  if (!o.place.is_named() && o.data.empty()) o.ensemble.default_to_local_node();
   complete(o.place, o.ensemble);
   if (o.place.is_named() || !o.ensemble.is_named()) return;
   const auto node = find_local_node(o.ensemble);

@@ -156,7 +156,9 @@ int undelete_command(undelete_arguments& given) {
   auto& request = given.options.request;
   if (!tree::valid_path(request.path))
     throw usage_error("'" + request.path + "' is not a path; one looks like /app/config");
-  if (!given.ensemble.is_named())
+  // Beside a repository that the user has named, the node of this machine is only the target.
+  if (!given.place.is_named()) given.ensemble.default_to_local_node();
+  if (auto target = given.ensemble; !target.default_to_local_node())
     throw usage_error(
         "undelete: --server=HOST:PORT is missing: the running ensemble (or --config-file, --zoo-cfg, --dir)");
   complete(given.place, given.ensemble);

@@ -1,14 +1,18 @@
 #include "tools/commands/common/common_options.hpp"
 
+#include "actors/zkclient/four_letter_words.hpp"
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
 #include "tools/commands/common/wait_notice.hpp"
 
 namespace troupe::tools {
 
-client open_session(const client_options& server) {
+client open_session(const client_options& server) try {
   const wait_notice waiting("a session with " + server.servers + "; --server=HOST:PORT names another node");
   return client(server);
+} catch (const zkclient::connection_closed&) {
+  zkclient::check_for_tls_ports(server);
+  throw;
 }
 
 void require_separate_directories(const std::vector<std::filesystem::path>& into) {

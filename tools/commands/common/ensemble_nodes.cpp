@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <sstream>
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/node/container.hpp"
@@ -27,11 +26,6 @@ std::string authority_of(std::string address) {
   return address.substr(0, address.find('/'));
 }
 
-http_port configured_http_port(const node_config& config, const ensemble_options& options) {
-  return {on_this_machine({config.http_address, config.http_port}), config.http_tls, options.tls.authorities,
-          options.tls.certificate};
-}
-
 /// Only the user may choose a port without TLS after asking for TLS.
 void require_wanted_tls(http_port& port, const ensemble_options& options) {
   if (port.tls || !options.wants_tls() || !port.problem.empty()) return;
@@ -53,10 +47,9 @@ bool awaits_migrated_voters(const node_config& config) try {
 
 operations::named_node describe_node(const node_config& config, const word_port& port,
                                      const ensemble_options& options) {
-  auto http = configured_http_port(config, options);
+  auto http = http_port_of(config, options.tls);
   // The request for the status has no login. Without its answer, a node that refuses `diag` would show no findings.
   if (!is_loopback(http.where.host)) require_wanted_tls(http, options);
-  if (http.authorities.empty()) http.authorities = config.tls.authorities.string();
   return {.id = config.id,
           .port = port.where,
           .client_address = config.clients(),
@@ -121,7 +114,7 @@ std::vector<http_port> named_http_ports(const ensemble_options& options) {
     if (config.http_port == 0)
       throw usage_error(name + " has no HTTP port: set http-port in " + file.string() +
                         ", or read its server log. `troupe status` lists the findings without that port");
-    ports.push_back(configured_http_port(config, options));
+    ports.push_back(http_port_of(config, options.tls));
   };
   if (!options.servers.empty()) return operations::http_ports_of(survey_ensemble(options));
   if (!options.node.empty()) add("the node", config_of(options.node), options.node.file());
@@ -133,31 +126,15 @@ std::vector<http_port> named_http_ports(const ensemble_options& options) {
 }  // namespace
 
 ensemble_options or_local_node(ensemble_options options) {
-  if (options.is_named()) return options;
-  auto local = local_node_source();
-  local.settings.insert(local.settings.end(), options.node.settings.begin(), options.node.settings.end());
-  options.node = std::move(local);
-  if (!options.is_named()) options.servers = "127.0.0.1:2181";
+  if (!options.default_to_local_node()) options.servers = "127.0.0.1:2181";
   return options;
-}
-
-std::vector<endpoint> parse_servers(const std::string& servers) {
-  std::vector<endpoint> addresses;
-  std::istringstream list(servers.substr(0, servers.find('/')));  // a connect string may end in a chroot
-  for (std::string one; std::getline(list, one, ',');) {
-    const auto address = parse_endpoint(one);
-    if (!address) throw usage_error("--server: '" + one + "' is not HOST:PORT");
-    addresses.push_back(*address);
-  }
-  return addresses;
 }
 
 operations::surveyed_ensemble survey_ensemble(const ensemble_options& given) {
   const auto options = or_local_node(given);
   if (options.servers.empty())
     return options.directory.empty() ? survey_configured_node(options) : survey_directory(options);
-  require_ca_for_certificate(options.tls);
-  network_access access({word_port{{}, options.tls}});
+  network_access access({word_port{{}, options.tls_of_servers()}});
   operations::named_ensemble named;
   for (const auto& port : parse_servers(options.servers)) named.nodes.push_back({.port = port});
   return operations::survey(named, access);

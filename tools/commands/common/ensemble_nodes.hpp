@@ -7,10 +7,8 @@
 
 namespace troupe::tools {
 
-/// The service's node, or else the default client port of this machine. Only for commands that change nothing.
+/// The node of this machine, or else the default client port of this machine. Only for commands that change nothing.
 ensemble_options or_local_node(ensemble_options);
-
-std::vector<endpoint> parse_servers(const std::string& servers);
 
 operations::surveyed_ensemble survey_ensemble(const ensemble_options&);
 

@@ -1,11 +1,13 @@
 #include "tools/commands/common/ensemble_options.hpp"
 
 #include <CLI/CLI.hpp>
+#include <sstream>
 
 #include "actors/config/credentials.hpp"
 #include "actors/config/listen_addresses.hpp"
 #include "actors/peer/secret.hpp"
 #include "base/secret_file.hpp"
+#include "base/text.hpp"
 #include "tools/commands/common/client_login.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
@@ -19,18 +21,29 @@ void add_operator_token(const node_config& config, zkclient::client_options& to)
   to.identities.push_back({"operator", peer::operator_token(link_secret_of(config), config.ensemble)});
 }
 
-/// A node that has only a TLS port is called with its own certificate, unless the user has given other files.
-void set_node_address(const node_config& config, zkclient::client_options& to) {
-  const auto port = port_of(config, to.tls);
-  to.servers = port.uses_tls() ? port.where.text() : own_address(config);
-  if (!port.uses_tls()) return;
-  // Certificates usually name the machine, and not loopback.
-  if (!port.other_name.empty() && port.other_name != port.where.host)
-    to.servers = endpoint{port.other_name, port.where.port}.text() + "," + to.servers;
-  if (!port.node_tls) return;
-  to.tls.authorities = config.tls.certificate.string();
-  if (to.tls.certificate.empty() && config.tls.key == config.tls.certificate)
-    to.tls.certificate = config.tls.certificate.string();
+void add_node_address(const node_config& config, zkclient::client_options& to) {
+  auto port = port_of(config, to.tls);
+  // Kerberos takes the server's principal from the dialed name, and the scheme `ip` sees the address that it leads to.
+  const auto& name = port.tls.configured.back().member_host;
+  if (port.uses_tls() && !name.empty() && name != port.where.host)
+    append_item(to.servers, ",", endpoint{name, port.where.port}.text());
+  append_item(to.servers, ",", port.where.text());
+  to.tls = std::move(port.tls);
+}
+
+void require_ca_for_certificate(const zkclient::client_tls& tls) {
+  if (!tls.certificate.empty() && !tls.is_used())
+    throw usage_error("--tls-certificate needs --tls-ca=FILE; without it the connection would not use TLS");
+}
+
+/// All nodes are assumed to have the same TLS port. A port that serves clients with and without TLS does not count.
+bool are_tls_ports(const std::string& servers, const node_config& config) {
+  if (config.secure_client_port == 0 || config.secure_client_port == config.client_port) return false;
+  const auto suffix = ":" + std::to_string(config.secure_client_port);
+  std::istringstream list(servers.substr(0, servers.find('/')));
+  for (std::string one; std::getline(list, one, ',');)
+    if (!one.ends_with(suffix)) return false;
+  return true;
 }
 
 zkclient::sasl_login sasl_login_of(const ensemble_options& options) {
@@ -49,9 +62,15 @@ zkclient::sasl_login sasl_login_of(const ensemble_options& options) {
 
 }  // namespace
 
-void require_ca_for_certificate(const zkclient::client_options::tls_files& tls) {
-  if (!tls.certificate.empty() && tls.authorities.empty())
-    throw usage_error("--tls-certificate needs --tls-ca=FILE; without it the connection would not use TLS");
+std::vector<endpoint> parse_servers(const std::string& servers) {
+  std::vector<endpoint> addresses;
+  std::istringstream list(servers.substr(0, servers.find('/')));  // a connect string may end in a chroot
+  for (std::string one; std::getline(list, one, ',');) {
+    const auto address = parse_endpoint(one);
+    if (!address) throw usage_error("--server: '" + one + "' is not HOST:PORT");
+    addresses.push_back(*address);
+  }
+  return addresses;
 }
 
 void ensemble_options::add_to(CLI::App& command) {
@@ -85,24 +104,52 @@ void ensemble_options::add_to(CLI::App& command) {
       ->envname("TROUPE_TLS_CERTIFICATE");
 }
 
+bool ensemble_options::default_to_local_node() {
+  if (is_named()) return true;
+  auto local = local_node_source();
+  local.settings.insert(local.settings.end(), node.settings.begin(), node.settings.end());
+  node = std::move(local);
+  return is_named();
+}
+
+zkclient::client_tls ensemble_options::tls_of_servers() const {
+  auto result = tls;
+  if (!node.empty() && directory.empty() && !tls.is_used()) {
+    const auto config = config_of(node);
+    if (are_tls_ports(servers, config)) result = tls_port_of(config, tls).tls;
+  }
+  require_ca_for_certificate(result);
+  return result;
+}
+
 zkclient::client_options ensemble_options::connection() const {
-  if (!is_named())
+  auto named = *this;
+  if (!named.default_to_local_node())
     throw usage_error(
-        "no ensemble was specified: use --config-file=FILE or --zoo-cfg=FILE of one of its nodes, --dir=DIR of "
-        "`troupe up`, or --server=HOST:PORT");
+        "no ensemble was specified, and this user can read no configuration of a node on this machine: use "
+        "--config-file=FILE or --zoo-cfg=FILE of one of its nodes, --dir=DIR of `troupe up`, or --server=HOST:PORT");
+  auto result = named.connection_without_peer_secret();
+  if (!directory.empty())
+    add_operator_token(read_ensemble(directory).front().config, result);
+  else if (!named.node.empty())
+    add_operator_token(config_of(named.node), result);
+  return result;
+}
+
+zkclient::client_options ensemble_options::connection_without_peer_secret() const {
   zkclient::client_options result;
-  result.servers = servers;
-  result.tls = tls;
   result.sasl = sasl_login_of(*this);
   for (const auto& digest : digests) result.identities.push_back({"digest", digest});
-  if (!directory.empty()) {
-    const auto nodes = read_ensemble(directory);
-    if (servers.empty()) result.servers = connect_string(nodes);
-    add_operator_token(nodes.front().config, result);
-  } else if (!node.empty()) {
-    const auto config = config_of(node);
-    if (servers.empty()) set_node_address(with_known_addresses(config), result);
-    add_operator_token(config, result);
+  if (!servers.empty()) {
+    result.servers = servers;
+    result.tls = tls_of_servers();
+    return result;
+  }
+  result.tls = tls;
+  if (directory.empty()) {
+    add_node_address(with_known_addresses(config_of(node)), result);
+  } else {
+    for (const auto& one : read_ensemble(directory)) add_node_address(one.config, result);
   }
   require_ca_for_certificate(result.tls);
   return result;

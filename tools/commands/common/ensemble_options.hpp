@@ -20,7 +20,7 @@ struct ensemble_options {
   std::string sasl;                  ///< USER:PASSWORD
   std::string kerberos_service;      ///< empty: no Kerberos
   std::filesystem::path jaas;
-  zkclient::client_options::tls_files tls;
+  zkclient::client_tls tls;
 
   /// This object must outlive the parsing.
   void add_to(CLI::App& command);
@@ -29,12 +29,20 @@ struct ensemble_options {
 
   bool wants_tls() const { return !tls.authorities.empty() || !tls.certificate.empty(); }
 
-  /// Addresses, logins and TLS files. A configuration with a peer-secret also makes the client a superuser.
-  /// Throws usage_error, also if no ensemble is named.
+  /// If no ensemble is named, names that of this machine's node. Returns false if there is still none.
+  bool default_to_local_node();
+
+  /// The TLS for the addresses in --server. Without --tls-ca, the files of the configured node apply if the addresses have the
+  /// number of its TLS port. Throws usage_error.
+  zkclient::client_tls tls_of_servers() const;
+
+  /// Addresses, logins and TLS files; those of this machine's node if no ensemble is named. A configuration with a peer-secret
+  /// also makes the client a superuser. Throws usage_error.
   zkclient::client_options connection() const;
+  /// The same with only the user's logins. An ensemble must be named.
+  zkclient::client_options connection_without_peer_secret() const;
 };
 
-/// For client ports. Throws usage_error.
-void require_ca_for_certificate(const zkclient::client_options::tls_files&);
+std::vector<endpoint> parse_servers(const std::string& servers);
 
 }  // namespace troupe::tools

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "actors/io/tls_client.hpp"
 #include "base/bundle.hpp"
 #include "base/clock.hpp"
 #include "base/nesting.hpp"
 #include "cluster/status/ensemble_status.hpp"
+#include "tools/commands/common/node_certificates.hpp"
 
 namespace troupe::tools {
 
@@ -43,9 +45,36 @@ std::size_t append_to_answer(char* data, std::size_t, std::size_t size, void* an
   return size;
 }
 
-CURLcode http_get(const std::string& url, const http_port& port, const std::string& login, std::string& answer) {
+/// The state of check_https_server.
+struct https_check {
+  CURL* curl;
+  const http_port& port;
+  std::string problem{};
+};
+
+/// libcurl calls it after the handshake, and before it sends the request with its login.
+int check_https_server(void* state, char*, char*, int, int) {
+  auto& check = *static_cast<https_check*>(state);
+  const curl_tlssessioninfo* session = nullptr;
+  curl_easy_getinfo(check.curl, CURLINFO_TLS_SSL_PTR, &session);
+  try {
+    if (session == nullptr || session->backend != CURLSSLBACKEND_OPENSSL || session->internals == nullptr)
+      throw std::runtime_error("its certificate cannot be checked, because this libcurl does not use OpenSSL");
+    const auto& port = check.port;
+    auto setup = port.load_node_files ? port.load_node_files()
+                                      : zkclient::tls_setup{io::tls_client_context(port.authorities, {}, {})};
+    setup.other_name = port.member_host;
+    check.problem = setup.server_problem(static_cast<const SSL*>(session->internals), port.where.host);
+  } catch (const std::exception& e) {
+    check.problem = e.what();
+  }
+  return check.problem.empty() ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+}
+
+/// Returns why there is no answer, or an empty string.
+std::string http_get(const std::string& url, const http_port& port, const std::string& login, std::string& answer) {
   const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(), curl_easy_cleanup);
-  if (!curl) return CURLE_FAILED_INIT;
+  if (!curl) return cause_of(CURLE_FAILED_INIT);
   curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
   curl_easy_setopt(curl.get(), CURLOPT_NOPROXY, "*");
   curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, http_timeout_s);
@@ -57,7 +86,24 @@ CURLcode http_get(const std::string& url, const http_port& port, const std::stri
     curl_easy_setopt(curl.get(), CURLOPT_CAINFO, ca_file.c_str());
     curl_easy_setopt(curl.get(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
-  return curl_easy_perform(curl.get());
+  https_check check{curl.get(), port};
+  // libcurl's own check knows only the dialed name, which is enough for an address that the user has typed.
+  const bool is_known_node = port.load_node_files || !port.member_host.empty();
+  if (port.tls && is_known_node &&
+      curl_easy_setopt(curl.get(), CURLOPT_PREREQFUNCTION, check_https_server) == CURLE_OK) {
+    curl_easy_setopt(curl.get(), CURLOPT_PREREQDATA, &check);
+    curl_easy_setopt(curl.get(), CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(curl.get(), CURLOPT_SSL_VERIFYHOST, 0L);
+  }
+  const auto error = curl_easy_perform(curl.get());
+  return error == CURLE_OK || !check.problem.empty() ? check.problem : cause_of(error);
+}
+
+/// Empty for a standalone node.
+std::string member_host_of(const node_config& config) {
+  const auto listed = config.membership();
+  const auto* own = listed.find(config.id);
+  return own != nullptr && own->address.port != 0 ? own->address.host : "";
 }
 
 }  // namespace
@@ -67,17 +113,32 @@ endpoint on_this_machine(endpoint address) {
   return address;
 }
 
-word_port port_of(const node_config& c, const zkclient::client_options::tls_files& given) {
-  const bool has_files = !given.authorities.empty();
-  const bool uses_secure_port = c.secure_client_port != 0 && (c.client_port == 0 || has_files);
-  word_port port{
-      on_this_machine(uses_secure_port ? endpoint{c.secure_client_address, c.secure_client_port} : c.clients())};
-  port.tls = given;  // Also at a port without TLS, which then fails: no command steps down by itself.
-  if (uses_secure_port && !has_files)
-    port.node_tls = [files = c.tls] { return tls::load(files, tls::other_end::node).context; };
-  const auto listed = c.membership();
-  if (const auto* own = listed.find(c.id); own != nullptr && own->address.port != 0)
-    port.other_name = own->address.host;
+word_port port_of(const node_config& config, zkclient::client_tls given) {
+  if (config.secure_client_port != 0 && (config.client_port == 0 || !given.authorities.empty()))
+    return tls_port_of(config, std::move(given));
+  // The user's TLS files apply at a port without TLS too, which then fails: no command steps down by itself.
+  const auto where = on_this_machine(config.clients());
+  given.configured.push_back({where, member_host_of(config)});
+  return {where, std::move(given)};
+}
+
+word_port tls_port_of(const node_config& config, zkclient::client_tls given) {
+  const auto where = on_this_machine({config.secure_client_address, config.secure_client_port});
+  zkclient::configured_port port{where, member_host_of(config)};
+  if (given.authorities.empty())
+    port.load_node_files = [files = config.tls, own = given.certificate](zkclient::tls_use use) {
+      return tls_setup_of_node(files, own, use);
+    };
+  given.configured.push_back(std::move(port));
+  return {where, std::move(given)};
+}
+
+http_port http_port_of(const node_config& config, const zkclient::client_tls& given) {
+  http_port port{on_this_machine({config.http_address, config.http_port}), config.http_tls, given.authorities,
+                 given.certificate};
+  port.member_host = member_host_of(config);
+  if (given.authorities.empty())
+    port.load_node_files = [files = config.http_tls_settings()] { return https_setup_of_node(files); };
   return port;
 }
 
@@ -87,7 +148,7 @@ std::string get_json(const http_port& node, const std::string& target, const std
   const auto where = node.where.text();
   std::string text;
   const auto error = http_get((node.tls ? "https://" : "http://") + where + target, node, login, text);
-  if (error != CURLE_OK) return where + " does not answer: " + cause_of(error);
+  if (!error.empty()) return where + " does not answer: " + error;
   if (is_nested_too_deeply(text)) return where + ": its answer " + nesting_refusal;
   answer = nlohmann::json::parse(text, nullptr, false);
   if (answer.contains(expected)) return {};
@@ -98,7 +159,7 @@ zkclient::word_result network_access::exchange(const endpoint& address, const st
   constexpr std::size_t max_word_answer_bytes = 1 << 20;
   // After failed handshakes a node delays the next ones by a second. Giving up sooner would count as another failure.
   constexpr int handshake_ms = 2000;
-  auto port = ports_.empty() ? word_port{address} : ports_.front().at(address);
+  auto port = ports_.empty() ? word_port{address} : word_port{address, ports_.front().tls};
   if (const auto known = std::ranges::find(ports_, address, &word_port::where); known != ports_.end()) port = *known;
   return zkclient::exchange_word(port, word, timeout_ms_ + (port.uses_tls() ? handshake_ms : 0), max_word_answer_bytes);
 }

@@ -15,8 +15,13 @@ using zkclient::word_port;
 
 /// A port that listens on all addresses is reached on loopback.
 endpoint on_this_machine(endpoint);
-/// The TLS port if the node has no other, or if the user has given TLS files.
-word_port port_of(const node_config&, const zkclient::client_options::tls_files& given = {});
+/// The port at which a command reaches a configured node: the TLS port if the node has no other, or if the user has given CA
+/// certificates. The result's `tls` is `given` with this node added, so passing it on for the next node collects an ensemble.
+word_port port_of(const node_config&, zkclient::client_tls given = {});
+/// The node's TLS port, even if it has a port without TLS too.
+word_port tls_port_of(const node_config&, zkclient::client_tls given);
+/// The HTTP port of a configured node.
+http_port http_port_of(const node_config&, const zkclient::client_tls& given);
 
 /// Returns what is wrong, or an empty string. `login`: USER:PASSWORD, or empty. A good answer has the key `expected`.
 std::string get_json(const http_port&, const std::string& target, const std::string& login, const char* expected,

@@ -163,9 +163,10 @@ int export_lines(const export_options& o) {
   return std::cout.flush() ? 0 : 1;
 }
 
-int export_command(const export_options& o) {
+int export_command(export_options& o) {
   if (!o.zookeeper.empty()) return export_zookeeper(o);
   if (o.data.size() > 1) throw usage_error("export: only --zookeeper takes several --data");
+  if (o.data.empty()) o.ensemble.default_to_local_node();
   if (o.data.empty() != o.ensemble.is_named())
     throw usage_error(
         "export: give either --server=HOST:PORT (a running ensemble) or --data=DATA-DIR (a stopped node)");

@@ -229,7 +229,8 @@ int import_lines(const import_options& o) {
   return 0;
 }
 
-int import_command(const import_options& o) {
+int import_command(import_options& o) {
+  if (o.from.data.empty() && o.into.empty()) o.ensemble.default_to_local_node();
   if (o.from.data.empty() != o.ensemble.is_named())
     throw usage_error(
         "import: give either --zookeeper=DIR --into=DATA-DIR (ZooKeeper's data for new nodes), or --server=HOST:PORT "

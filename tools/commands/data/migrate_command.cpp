@@ -45,6 +45,7 @@ struct migrate_options {
 
 client_options zookeeper_of(const migrate_options& o) {
   auto server = o.zookeeper;
+  if (server.servers.empty()) throw usage_error("--zookeeper is empty: give ZooKeeper's client ports, HOST:PORT,...");
   if (server.digests.empty()) server.digests = o.nodes.digests;
   server.sasl = o.nodes.sasl;
   server.kerberos_service = o.nodes.kerberos_service;
@@ -228,15 +229,14 @@ std::vector<member_config> known_members(const node_config& config) try {
 /// This machine's node first, and then the other members as its data directory knows them.
 migration::remote_way_back way_back_of(const migrate_options& o) {
   auto options = o.nodes.connection();
-  std::optional<zkclient::word_port> own_port;
   if (o.nodes.servers.empty() && o.nodes.directory.empty()) {
     auto config = config_of(o.nodes.node);
-    own_port = port_of(with_known_addresses(config), o.nodes.tls);
+    const auto own_port = port_of(with_known_addresses(config), o.nodes.tls).where;
     config.members = known_members(config);
     std::erase_if(config.members, [&](const auto& member) { return member.id == config.id; });
-    options.servers = own_port->where.text() + "," + member_addresses(config, options);
+    options.servers = own_port.text() + "," + member_addresses(config, options);
   }
-  return {migration::remote_nodes(std::move(options)), std::move(own_port), o.zookeeper.tls};
+  return {migration::remote_nodes(std::move(options)), o.zookeeper.tls};
 }
 
 int return_to_zookeeper(const migrate_options& o) {
@@ -426,10 +426,11 @@ run_command add_migrate(CLI::App& app) {
   recopying->add_flag("--dry-run", options->is_dry_run, "makes the checks, and changes nothing");
   return [=] {
     if (command->got_subcommand("in")) return migrating_in();
-    if (*returning) return return_to_zookeeper(*options);
     if (*recopying) return request_recopy(*options);
-    if (*verifying) return verify_mirror(*options);
     if (*checking) return check_zookeeper(*options);
+    options->nodes.default_to_local_node();
+    if (*returning) return return_to_zookeeper(*options);
+    if (*verifying) return verify_mirror(*options);
     return *showing ? show_migration(*options) : cut_over(*options);
   };
 }

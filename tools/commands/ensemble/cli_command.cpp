@@ -33,7 +33,8 @@ void add_actor_port(const node_config& config, bool uses_tls, std::string& serve
   if (port == 0) return;
   const auto local = on_this_machine({config.actor_address, port});
   // Certificates usually name the machine, and not loopback.
-  if (const auto name = port_of(config).other_name; uses_tls && !name.empty() && name != local.host)
+  if (const auto name = port_of(config).tls.configured.back().member_host;
+      uses_tls && !name.empty() && name != local.host)
     append_item(servers, ",", endpoint{name, port}.text());
   append_item(servers, ",", local.text());
 }
@@ -83,20 +84,32 @@ class command_line_options {
     }
   }
 
+  /// The default server of ZooKeeper's shell takes precedence: it may be ZooKeeper, beside a node that mirrors it.
+  bool choose_local_node() {
+    constexpr int timeout_ms = 1000;
+    auto local = ensemble_;
+    if (shell.like_zkcli || !local.default_to_local_node()) return false;
+    if (zkclient::accepts_connections(parse_servers(shell.session.servers).front(), timeout_ms)) return false;
+    ensemble_.node = std::move(local.node);
+    return true;
+  }
+
   void apply_ensemble_options() {
     try {
       ensemble_parser_.parse(words{});
     } catch (const CLI::ParseError& e) {
       throw command_error(e.what());
     }
-    if (!ensemble_.is_named()) ensemble_.servers = shell.session.servers;
-    const auto connection = ensemble_.connection();
+    const bool is_named = ensemble_.is_named();
+    if (!is_named && !choose_local_node()) ensemble_.servers = shell.session.servers;
+    // A shell without options is an ordinary client, whichever server it finds.
+    const auto connection = is_named ? ensemble_.connection() : ensemble_.connection_without_peer_secret();
     shell.session.servers = connection.servers;
     shell.session.identities = connection.identities;
     shell.session.sasl = connection.sasl;
     shell.session.tls = connection.tls;
     if (!ensemble_.servers.empty()) return;
-    shell.actor_ports = [named = ensemble_, uses_tls = !connection.tls.authorities.empty()] {
+    shell.actor_ports = [named = ensemble_, uses_tls = connection.tls.is_used()] {
       return actor_ports_of(named, uses_tls);
     };
   }
@@ -235,7 +248,7 @@ run_command add_cli(CLI::App& program) {
       program.add_subcommand("cli",
                              "A shell for the znodes of a Troupe or ZooKeeper ensemble, with the commands of zkCli.\n"
                              "A command may follow the options; otherwise commands are read from standard input.\n"
-                             "The default server is localhost:2181.");
+                             "The default server is localhost:2181, or else the node of this machine.");
   ensemble.add_to(*app);
   app->add_option("--timeout", ignored, "session timeout (default: 30000)")->type_name("MS");
   app->add_flag("--json", flag, "prints one line of JSON for each command");

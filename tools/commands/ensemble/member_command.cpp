@@ -491,6 +491,7 @@ run_command add_member(CLI::App& app) {
     if (*checking) return check_joining_node(*options);
     if (*syncing) return sync_members(*options);
     if (*listing) return list_members(*options);
+    options->where.default_to_local_node();
     if (*adding) return add_node(*options);
     if (*removing) return remove_node(*options);
     return *promoting ? promote(*options) : move_to(*options);
