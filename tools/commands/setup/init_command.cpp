@@ -104,6 +104,9 @@ void print_instructions(std::ostream& out, const init_options& options, const in
   }
   out << "\nWith Troupe's package on the machines, these lines install the files, and start or reload each node:\n\n";
   for (const auto& one : plan.machines) out << "  " << installation_line(one) << "\n";
+  if (plan.adds_settings)
+    out << "\nA reload does not apply most settings. If the nodes were already running, then run\n"
+           "`sudo systemctl restart troupe` on one machine at a time.\n";
   print_member_changes(out, plan);
 
   const auto port = plan.config.secure_client_port;

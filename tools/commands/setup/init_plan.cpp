@@ -218,6 +218,7 @@ init_plan plan_init(const init_request& request, const earlier_run& earlier) {
     const auto settings = with_final_newline(*earlier.settings);
     had_backup_key = uses_backup_key(checked_config(settings, plan.machines, file));
     plan.settings = extended_settings(settings, requested, file);
+    plan.adds_settings = plan.settings != settings;
   } else {
     plan.settings = first_settings(requested);
   }

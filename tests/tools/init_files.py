@@ -1,0 +1,116 @@
+"""The files that `troupe init` writes, and what it refuses. init_machines.py runs them."""
+
+import os
+import subprocess
+
+import harness
+
+
+class Init(harness.CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.prod = self.dir / "prod"
+
+    def run_init(self, *arguments):
+        return harness.run("init", "--dir=prod", *arguments, cwd=self.dir)
+
+    def init(self, *arguments):
+        code, output, errors = self.run_init(*arguments)
+        self.assertEqual((code, errors), (0, ""))
+        return output
+
+    def files(self):
+        return {str(file.relative_to(self.prod)): file.read_bytes() for file in self.prod.rglob("*") if file.is_file()}
+
+    def secrets(self):
+        """Of a file with a certificate, only the key."""
+        return {name: content.rpartition(b"END CERTIFICATE")[2] for name, content in self.files().items()
+                if b"PRIVATE KEY" in content or name.endswith(("peer-secret", "backup.key"))}
+
+    def node_conf(self, host):
+        return (self.prod / "nodes" / host / "node.conf").read_text()
+
+    def is_valid_for(self, name, days):
+        return subprocess.run(["openssl", "x509", "-in", self.prod / name, "-checkend", str(days * 86400)], capture_output=True).returncode == 0
+
+    def test_only_the_owner_can_read_a_secret_whatever_the_umask_is(self):
+        self.addCleanup(os.umask, os.umask(0))
+        self.init("zoo1", "--repository=/backups")
+        self.assertEqual(self.prod.stat().st_mode & 0o777, 0o700)
+        self.assertEqual(len(self.secrets()), 8)
+        self.assertEqual({(self.prod / name).stat().st_mode & 0o777 for name in self.secrets()}, {0o600})
+
+    def test_a_later_run_renews_every_certificate_and_replaces_no_secret(self):
+        self.init("zoo1", "zoo2", "--repository=/backups", "--days=2")
+        secrets, ca = self.secrets(), self.files()["ca.pem"]
+        certificates = ("admin.pem", "app.pem", "nodes/zoo1/node.pem", "nodes/zoo2/node.pem")
+        self.assertFalse(any(self.is_valid_for(name, 3) for name in certificates))
+        self.assertNotIn("member add", self.init("zoo2", "ZOO1", "--repository=/backups"))
+        self.assertTrue(all(self.is_valid_for(name, 364) for name in certificates))
+        self.assertEqual((self.secrets(), self.files()["ca.pem"]), (secrets, ca))
+
+    def test_a_new_machine_gets_the_next_id_and_the_same_secrets(self):
+        self.init("zoo1", "zoo2", "--set=peer-address=0.0.0.0:2888")
+        self.assertIn("member add 3 ", self.init("2001:db8::3", "zoo1"))
+        self.assertIn('{id = 3, address = "[2001:db8::3]:2888"}', self.node_conf("zoo1"))
+        self.assertEqual(self.node_conf("2001:db8::3"), self.node_conf("zoo1").replace("\nid = 1\n", "\nid = 3\n"))
+        self.assertEqual(self.files()["nodes/2001:db8::3/peer-secret"], self.files()["nodes/zoo1/peer-secret"])
+
+    def test_edited_files_apply_as_an_editor_saves_them(self):
+        self.init("zoo1", "zoo2", "zoo3")
+        for name, edit in (("common.conf", lambda text: text + 'memory = "4GiB" ; ours\n[scheduler]\nmax-threads = 3'),
+                           ("members", lambda text: text.replace("2 zoo2", "# 2 zoo2").rstrip())):
+            (self.prod / name).write_text("\ufeff" + edit((self.prod / name).read_text()), newline="\r\n")
+        self.assertNotIn("ssh zoo2", self.init("zoo4", "--set=tick=1s"))
+        code, output, errors = harness.run("node", f"--config-file={self.prod}/nodes/zoo4/node.conf", "--print-config")
+        self.assertEqual(code, 0, errors)
+        for line in ("id = 4", 'memory = "4GiB"', "tick = 1s", "max-threads = 3"):
+            self.assertIn("\n" + line, output)
+        self.assertNotIn("zoo2", output)
+
+    def test_backups_can_be_turned_on_later_and_then_need_a_restart(self):
+        self.assertNotIn("systemctl restart", self.init("zoo1"))
+        self.assertIn("systemctl restart", self.init("--repository=s3://bucket/prefix"))
+        self.assertIn('to = "s3://bucket/prefix"', self.node_conf("zoo1"))
+        self.assertEqual(self.files()["nodes/zoo1/backup.key"], self.files()["backup.key"])
+
+    def test_a_missing_file_is_not_made_anew(self):
+        self.init("zoo1", "--repository=/backups")
+        for names in (["ca.key"], ["ca.pem", "ca.key"], ["peer-secret"], ["backup.key"], ["members"], ["common.conf"]):
+            with self.subTest(names):
+                for name in names:
+                    (self.prod / name).rename(self.dir / name)
+                before = self.files()
+                self.assert_refused(self.run_init("zoo2"), f"prod/{names[0]} is missing")
+                self.assertEqual(self.files(), before)
+                for name in names:
+                    (self.dir / name).rename(self.prod / name)
+
+    def test_a_later_run_changes_no_setting(self):
+        self.init("zoo1", "--repository=/backups")
+        before = self.files()
+        self.assert_refused(self.run_init("--repository=/other"), "prod/common.conf already has another value of 'backup'")
+        self.assert_refused(self.run_init("--set=http-tls=false"), "'http-tls'")
+        self.assertEqual(self.files(), before)
+
+    def test_an_error_in_an_edited_file_names_its_line(self):
+        self.init("zoo1")
+        for name, line in (("members", "1 zoo2"), ("members", "zoo2"), ("common.conf", "memroy = 1")):
+            text = (self.prod / name).read_text()
+            (self.prod / name).write_text(text + line)
+            self.assert_refused(self.run_init(), "prod/%s:%d: " % (name, text.count("\n") + 1))
+            (self.prod / name).write_text(text)
+
+    def test_an_invalid_request_writes_nothing(self):
+        for arguments, message in (([], "name the machines"), (["zoo1:2181"], "without a port"), (["zoo1,zoo2"], "each machine separately"),
+                                   (["../zoo1"], "not a host name"), (["zoo1;"], "not a host name"), (["admin"], "client's certificate"),
+                                   (["zoo1", "ZOO1"], "named twice"), (["zoo1", "--days=0"], "--days"),
+                                   (["zoo1", "--repository=backups"], "absolute path"), (["zoo1", "--set=id=2"], "'id'"),
+                                   (["zoo1", "--set=memroy=1GiB"], "memroy"), (["zoo1", "--set=memory"], "KEY=VALUE")):
+            with self.subTest(arguments):
+                self.assert_refused(self.run_init(*arguments), message)
+                self.assertFalse(self.prod.exists())
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,133 @@
+"""`troupe init` as docs/production.md runs it, and each line that it prints, on machines with their own addresses and users."""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import unittest
+
+import harness
+import linked_machines
+from runbook import Runbook
+from waiting import wait_for_value
+
+HOSTS = ("zoo1", "zoo2", "zoo3")
+PROMETHEUS = shutil.which(os.environ.get("PROMETHEUS", "prometheus"))
+KAZOO = "from kazoo.client import KazooClient\n%szk.start(%d)\nprint(zk.create('/from-kazoo'))\nzk.stop()"
+QUERY = "import urllib.request as r; print(r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:9090/api/v1/query?query=up').read().decode())"
+
+
+def cli(client, command, server="zoo1:2281"):
+    return f"troupe cli --server={server} --tls-ca=prod/ca.pem --tls-certificate=prod/{client}.pem {command}"
+
+
+@unittest.skipUnless(linked_machines.available, "no right to create a private network")
+class Production(harness.EnsembleTest):
+    """The cases share the machines, so none of them depends on the number of members."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.machines = machines = linked_machines.LinkedMachines(*HOSTS, "zoo4")
+        cls.addClassCleanup(machines.close)
+        cls.repository = machines.directory / "backups"
+        cls.repository.mkdir()
+        shutil.chown(cls.repository, linked_machines.USER)
+        cls.follow(cls.section("Create the ensemble").block("sh"))
+
+    @classmethod
+    def tearDownClass(cls):
+        if cls.failed:
+            print(cls.machines.server_log().tail())
+
+    @classmethod
+    def section(cls, heading):
+        return Runbook("production.md", heading, None, {"/backups": cls.repository})
+
+    @classmethod
+    def follow(cls, init):
+        """Runs the command, and then the commands that it has printed. Returns the output of the last one, `troupe status`."""
+        *changes, status = re.findall(r"(?m)^  (\S.*)", cls.machines.sh(init))
+        for line in changes:
+            cls.machines.sh(line)
+        return cls.wait_for_output(status, "healthy")
+
+    @classmethod
+    def wait_for_output(cls, script, pattern, host=linked_machines.WORKSTATION):
+        return wait_for_value(lambda: cls.machines.run(script, host).stdout, re.compile(pattern).search, f"{script} prints {pattern}",
+                              pause_s=0.3)
+
+    def test_the_node_can_read_its_files_but_not_change_them_and_other_users_read_no_secret(self):
+        listing = self.machines.sh("cd /etc/troupe && stat -c '%n %U:%G %a' . *", "zoo2")
+        self.assertEqual(listing.splitlines(), [". root:troupe 755", "backup.key root:troupe 640", "ca.pem root:troupe 644",
+                                                "node.conf root:troupe 644", "node.pem root:troupe 640", "peer-secret root:troupe 640"])
+
+    def test_every_port_uses_tls(self):
+        ports = re.findall(r"(?m)^LISTEN +\d+ +\d+ +\S+:(\d+)", self.machines.sh("ss -Hltn", "zoo1"))
+        self.assertEqual(set(ports), set(re.findall(r"(?m)^\| (\d+) ", self.section("Ports").text)))
+        for port in ports:
+            handshake = f"openssl s_client -connect 127.0.0.1:{port} -CAfile /etc/troupe/ca.pem -cert /etc/troupe/node.pem -verify_hostname zoo1"
+            self.assertRegex(self.machines.run(handshake, "zoo1").stdout, r"(?s)subject=CN ?= ?zoo1.*Verification: OK", port)
+
+    def test_a_client_without_a_login_or_of_another_ensemble_is_refused(self):
+        self.machines.sh("troupe init --dir=other zoo1")
+        attempts = [subprocess.Popen(self.machines.command(f"troupe cli --server=zoo1:2281 -timeout 1000 {login} create /intruder"),
+                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                    for login in ("", "--tls-ca=prod/ca.pem", "--tls-ca=prod/ca.pem --tls-certificate=other/admin.pem")]
+        self.assertEqual([attempt.wait() for attempt in attempts], [1, 1, 1])
+        self.assertNotIn("intruder", self.machines.sh(cli("admin", "ls /")))
+
+    def test_the_application_gets_in_and_only_the_administrator_is_a_superuser(self):
+        self.machines.sh(cli("admin", "create /locked secret x509:CN=other:r"))
+        self.assertEqual(self.machines.sh(cli("admin", "get /locked")).strip(), "secret")
+        self.assertIn("permission", self.machines.run(cli("app", "get /locked")).stdout.lower())
+        program = KAZOO % (self.section("Connect applications").block("python"), harness.PATIENCE_S)
+        self.assertIn("/from-kazoo", self.machines.sh("cd prod && /usr/bin/python3 -c " + shlex.quote(program)))
+
+    def test_a_further_application_gets_its_own_subtree(self):
+        self.machines.sh(self.section("Connect applications").block("sh"))
+        self.machines.sh(cli("billing", "create /billing/invoice"))
+        self.assertIn("permission", self.machines.run(cli("app", "ls /billing")).stdout.lower())
+
+    def test_backups_are_encrypted_and_can_be_read_with_the_key_of_the_directory(self):
+        self.wait_for_output("troupe backup verify --config-file=prod/nodes/zoo1/node.conf", "is intact")
+        self.assertIn("key", self.machines.run(f"troupe backup verify --repository={self.repository}").stdout)
+
+    @unittest.skipUnless(PROMETHEUS, "prometheus, of Debian's package of that name, is not here")
+    def test_prometheus_scrapes_every_node_with_the_written_job(self):
+        home = self.machines.directory / linked_machines.WORKSTATION
+        (home / "prod/fast.yml").write_text("global: {scrape_interval: 1s}\n" + (home / "prod/prometheus.yml").read_text())
+        start = f"exec {PROMETHEUS} --config.file={home}/prod/fast.yml --storage.tsdb.path={home}/series --web.listen-address=127.0.0.1:9090"
+        process = subprocess.Popen(self.machines.command(start), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.terminate)
+
+        def scraped():
+            done = self.machines.run("/usr/bin/python3 -c " + shlex.quote(QUERY))
+            series = json.loads(done.stdout)["data"]["result"] if done.returncode == 0 else []
+            return {one["metric"]["instance"] for one in series if one["value"][1] == "1"}
+
+        wait_for_value(scraped, {host + ":7000" for host in HOSTS}.issubset, "Prometheus has scraped every node", pause_s=0.5)
+
+    def test_a_machine_is_added(self):
+        self.assertIn("4 of 4 voters in sync", self.follow(self.section("Add a machine").block("sh")))
+
+    def test_running_nodes_get_renewed_certificates(self):
+        def presented(port):
+            return (f"openssl s_client -connect zoo3:{port} -cert prod/app.pem 2> /dev/null | openssl x509 -noout -serial")
+
+        pid = self.machines.sh("cat run/pid", "zoo3")
+        before = self.machines.sh(presented(2281))
+        self.machines.sh("cp prod/app.pem prod/former.pem")
+        self.follow(self.section("Renew certificates").block("sh"))
+        renewed = self.machines.sh("openssl x509 -in prod/nodes/zoo3/node.pem -noout -serial")
+        self.assertNotEqual(renewed, before)
+        for port in (2281, 2681, 3281, 7000):
+            self.wait_for_output(presented(port), renewed)
+        self.assertEqual(self.machines.sh("cat run/pid", "zoo3"), pid)
+        self.assertIn("CN=app", self.machines.sh(cli("former", "whoami", "zoo3:2281")))
+
+
+if __name__ == "__main__":
+    harness.main()
