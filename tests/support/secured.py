@@ -102,7 +102,7 @@ class SecuredEnsemble(harness.Ensemble):
         output = self.tool("up", "--secure", f"--nodes={self.size}", "--dir=" + self.directory, f"--base-port={self.base_port}", *more)
         connect = output.splitlines()[-1].replace("127.0.0.1", self.name)
         context = self.tls_context()
-        context.check_hostname = False  # The first start has the certificates of 127.0.0.1.
+        context.check_hostname = False  # Tests also dial 127.0.0.1 where the certificates do not name it.
         harness.TLS_PORTS.update({port: context for _, port in harness.parse(connect)})
         harness.External(connect).wait_for_all()
         return connect

@@ -36,6 +36,14 @@ class SecureUp(secured.SecuredTest):
         self.assertEqual(output.splitlines()[-1], self.ensemble.connect.replace("localhost", "127.0.0.1"))
 
 
+class Names(secured.SecuredTest):
+    size = 1
+
+    def test_the_certificate_also_names_localhost_which_the_java_client_verifies(self):
+        with self.ensemble.open_socket(1) as connection:
+            self.assertEqual(set(connection.getpeercert()["subjectAltName"]), {("IP Address", "127.0.0.1"), ("DNS", "localhost")})
+
+
 class Refusals(harness.CommandTest):
     def test_an_open_ensemble_does_not_pass_for_a_secured_one(self):
         (self.dir / "node-1").mkdir()

@@ -116,7 +116,10 @@ void write_local_certificates(const fs::path& directory, const ensemble_plan& pl
   setup::ensure_directory(directory, setup::private_directory_mode);
   const directory_lock lock(directory);
   std::vector<setup::node_place> places;
-  for (int id = 1; id <= plan.nodes; ++id) places.push_back({"127.0.0.1", node_directory(directory, id)});
+  places.reserve(static_cast<std::size_t>(plan.nodes));
+  // ZooKeeper's client for Java verifies the name to which an address resolves.
+  for (int id = 1; id <= plan.nodes; ++id)
+    places.push_back({{"127.0.0.1", "localhost"}, node_directory(directory, id)});
   // `up` never renews them, so they last as long as their CA.
   setup::write_certificates(directory, places, setup::ca_days);
 }

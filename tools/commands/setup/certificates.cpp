@@ -14,6 +14,7 @@
 #include "base/hex.hpp"
 #include "base/plain_text.hpp"
 #include "base/secret_file.hpp"
+#include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/files.hpp"
 
@@ -104,7 +105,8 @@ std::string new_ca_name() {
 }
 
 /// Without `by`, the result is a self-signed CA certificate.
-signer make(const std::string& name, int days, private_key key, const signer* by) {
+signer make(const std::vector<std::string>& names, int days, private_key key, const signer* by) {
+  const auto& name = names.front();
   signer made;
   made.key = std::move(key);
   made.own.reset(X509_new());
@@ -133,7 +135,8 @@ signer make(const std::string& name, int days, private_key key, const signer* by
   if (by != nullptr) {
     extend(own, issuer, NID_authority_key_identifier, "keyid,issuer");
     extend(own, issuer, NID_ext_key_usage, "serverAuth,clientAuth");
-    extend(own, issuer, NID_subject_alt_name, (is_ip_address(name) ? "IP:" : "DNS:") + name);
+    const auto typed = [](const std::string& one) { return (is_ip_address(one) ? "IP:" : "DNS:") + one; };
+    extend(own, issuer, NID_subject_alt_name, joined(names, ",", typed));
   }
   require(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0,
           "cannot sign the certificate");
@@ -156,7 +159,7 @@ ca_files read_or_create_ca(const std::filesystem::path& directory) {
   const auto certificate_file = directory / "ca.pem";
   const auto key_file = directory / "ca.key";
   if (!std::filesystem::exists(certificate_file) && !std::filesystem::exists(key_file)) {
-    const auto made = make(new_ca_name(), ca_days, new_key(), nullptr);
+    const auto made = make({new_ca_name()}, ca_days, new_key(), nullptr);
     write_file(key_file, pem_of(made.key.get()), secret_mode);
     write_file(certificate_file, pem_of(made.own.get()), public_mode);
   }
@@ -169,14 +172,14 @@ ca_files read_or_create_ca(const std::filesystem::path& directory) {
   return ca;
 }
 
-void write_certificate(const std::filesystem::path& file, const ca_files& ca, const std::string& name, int days,
-                       existing_key existing) {
+void write_certificate(const std::filesystem::path& file, const ca_files& ca, const std::vector<std::string>& names,
+                       int days, existing_key existing) {
   const bool keeps_key = existing == existing_key::keep && std::filesystem::exists(file);
   auto key = keeps_key ? key_in(read_pem(file)) : new_key();
   if (keeps_key && !key)
     throw usage_error(file.string() + " has no readable private key: restore the file, or delete it to get a new key");
   const auto issuer = signer_of(ca);
-  const auto made = make(name, days, std::move(key), &issuer);
+  const auto made = make(names, days, std::move(key), &issuer);
   write_file(file, pem_of(made.own.get()) + pem_of(made.key.get()), secret_mode);
 }
 

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace troupe::tools::setup {
 
@@ -25,8 +26,9 @@ void check_days(const std::string& command, int days);
 /// Creates a CA only if the directory has neither ca.pem nor ca.key. Throws usage_error if they do not match.
 ca_files read_or_create_ca(const std::filesystem::path& directory);
 
+/// The first name is the subject.
 /// The certificate and its key share one file, so that a node never reads a certificate with the key of another one.
-void write_certificate(const std::filesystem::path& file, const ca_files&, const std::string& name, int days,
-                       existing_key);
+void write_certificate(const std::filesystem::path& file, const ca_files&, const std::vector<std::string>& names,
+                       int days, existing_key);
 
 }  // namespace troupe::tools::setup

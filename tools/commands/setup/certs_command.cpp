@@ -36,7 +36,7 @@ int certs_command(const certs_options& o) {
   const auto ca = setup::read_or_create_ca(o.directory);
   for (const auto& name : o.names) {
     const auto file = o.directory / (name + ".pem");
-    setup::write_certificate(file, ca, name, o.days, setup::existing_key::replace);
+    setup::write_certificate(file, ca, {name}, o.days, setup::existing_key::replace);
     std::cout << file.string() << "\n";
   }
   std::cout << (o.directory / "ca.pem").string() << "\n" << std::flush;

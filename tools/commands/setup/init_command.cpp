@@ -54,7 +54,7 @@ void require_earlier_secrets(const std::filesystem::path& directory, const init_
 void write_plan(const std::filesystem::path& directory, const init_plan& plan, int days) {
   std::vector<node_place> places;
   places.reserve(plan.machines.size());
-  for (const auto& one : plan.machines) places.push_back({one.host, one.directory});
+  for (const auto& one : plan.machines) places.push_back({{one.host}, one.directory});
   write_certificates(directory, places, days);
   for (const auto& secret : plan.secrets) {
     const auto file = directory / secret.file_name;

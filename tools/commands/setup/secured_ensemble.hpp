@@ -15,7 +15,7 @@ inline const std::string application = "app";
 std::vector<std::string> security_settings();
 
 struct node_place {
-  std::string host;  ///< the name or address by which peers and clients reach the node
+  std::vector<std::string> names;  ///< the host names or addresses by which peers and clients reach the node
   std::filesystem::path directory;
 };
 
