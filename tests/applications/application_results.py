@@ -5,7 +5,7 @@ import tempfile
 import unittest
 
 from rig import results
-from rig.results import CONTROL, FAILED, MIGRATION, RESTARTED, SESSION_LOST, SURVIVED, TROUPE, UNAFFECTED, WORK_LOST, Attempt, Run
+from rig.results import CONTROL, FAILED, MIGRATION, NO_FAULT, RESTARTED, SESSION_LOST, SURVIVED, TROUPE, UNAFFECTED, WORK_LOST, Attempt, Run
 
 GOOD, BAD = {"full-disks": SURVIVED}, {"full-disks": FAILED}
 
@@ -90,6 +90,16 @@ class Results(unittest.TestCase):
 
     def test_harm_in_another_event_of_the_control_is_not_an_excuse(self):
         self.assertEqual(self.command({"full-disks": SESSION_LOST}, {"killed-leader": SESSION_LOST}), [TROUPE])
+
+    def test_a_pause_without_a_fault_fails_unless_the_control_pauses_about_as_long(self):
+        for ours, theirs, stalls in ((6.7, 0.1, True), (3.0, 0.1, False), (6.7, 5.0, False), (6.7, None, True), (0.1, None, False)):
+            with self.subTest(ours=ours, theirs=theirs):
+                control = Run(self.root, "kazoo", CONTROL, f"{ours}-{theirs}")
+                run = Run(self.root, "kazoo", TROUPE, f"{ours}-{theirs}", control)
+                results.complete([run] if theirs is None else [run, control],
+                                 lambda one, _: Attempt({NO_FAULT: SURVIVED}, {NO_FAULT: ours if one is run else theirs}), jobs=1)
+                self.assertEqual(results.failures([control, run]), [run] if stalls else [])
+                self.assertEqual("stalled for 6.7 s" in "".join(results.table([run])), stalls)
 
 
 if __name__ == "__main__":

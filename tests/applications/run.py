@@ -27,6 +27,7 @@ import harness  # noqa: E402
 import packages  # noqa: E402
 import results  # noqa: E402
 import sabotage  # noqa: E402
+import secure  # noqa: E402
 import servers  # noqa: E402
 import suites  # noqa: E402
 from application import DEADLINE_S, Application  # noqa: E402
@@ -41,8 +42,10 @@ RESULTS = packages.ROOT / "results"
 INSTALLING = threading.Lock()
 
 
-def load(name: str) -> Application:
-    return importlib.import_module("scenarios." + name).Scenario()
+def load(name: str, is_secure: bool = False) -> Application:
+    application = importlib.import_module("scenarios." + name).Scenario()
+    application.is_secure = is_secure
+    return application
 
 
 def isolate():
@@ -54,6 +57,8 @@ def isolate():
 
 def start(application, server, logs):
     application.open(logs)
+    if application.is_secure:
+        secure.create_certificates(application.directory / "certificates")
     application.servers = ensemble = SERVERS[server]()
     application.cleanup.callback(servers.close_and_keep_logs, ensemble, logs / "server")
     application.cleanup.callback(application.close)
@@ -119,7 +124,7 @@ def perform(run: Run, logs: pathlib.Path, options: argparse.Namespace) -> Attemp
         with INSTALLING:
             suite = suites.Suite(run.name, logs, check_inputs)
         return suite.run(options.classes)
-    application = load(run.name)
+    application = load(run.name, options.secure)
     with INSTALLING:
         application.install()
         if run.server != TROUPE:
@@ -146,12 +151,12 @@ def sources(kind: type) -> list[pathlib.Path]:
 
 def scenario_runs(name: str, options: argparse.Namespace) -> list[Run]:
     """The control does not depend on Troupe's executable, so its result outlasts a new build."""
-    application = load(name)
+    application = load(name, options.secure)
     runs = {}
     for server in SERVERS:
         files = sources(type(application))
         plan = list(events.plan(application, server, options.events))
-        settings = [plan, DEADLINE_S]
+        settings = [plan, DEADLINE_S, options.secure]
         if server != CONTROL:
             files.append(pathlib.Path(harness.EXECUTABLE))
             settings.append(options.sabotage)
@@ -169,6 +174,7 @@ def main():
     parser = argparse.ArgumentParser(prog="./dev apps", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="default: all of " + " ".join(NAMES))
     parser.add_argument("--server", choices=SERVERS, help="only the runs on this server, or only the migrations")
+    parser.add_argument("--secure", action="store_true", help="with TLS on every port and certificates as logins; a stall fails a run")
     parser.add_argument("--events", type=lambda text: text.split(","), help="only these events, separated by commas")
     parser.add_argument("--sabotage", choices=sabotage.KINDS, help="a fault in the first event on Troupe, to see that a scenario can fail")
     parser.add_argument("--jobs", type=int, default=3, help="runs at the same time (3); each needs up to 2 GiB")
@@ -178,7 +184,15 @@ def main():
         parser.error(f"there is no scenario {', '.join(unknown)}; choose from {' '.join(NAMES)}")
     if not os.path.isfile(harness.EXECUTABLE):
         parser.error(f"TROUPE={harness.EXECUTABLE} is not a file; set it to Troupe's executable")
+    secure.forget_certificates()
     names = dict.fromkeys(options.names or NAMES)
+    if options.secure:
+        reasons = {name: "a test suite starts its own servers" if name in suites.SUITES else load(name).why_not_secure for name in names}
+        left_out = [f"{name} cannot run with --secure: {reason}" for name, reason in reasons.items() if reason]
+        if left_out and options.names:
+            parser.error("; ".join(left_out))
+        print(*left_out, sep="\n")
+        names = dict.fromkeys(name for name in names if not reasons[name])
     if options.jobs < 1:
         parser.error("--jobs needs a number from 1")
     if options.sabotage and (options.server == CONTROL or names.keys() & suites.SUITES):
@@ -187,7 +201,7 @@ def main():
         parser.error(f"the work of {', '.join(unfit)} is not stored in znodes; choose another sabotage")
     scenarios = [run for name in names if name not in suites.SUITES for run in scenario_runs(name, options)]
     tests = [suite_run(name, options) for name in names if name in suites.SUITES and options.server in (None, TROUPE)]
-    planned = {event for run in scenarios for event in events.plan(load(run.name), run.server, options.events)}
+    planned = {event for run in scenarios for event in events.plan(load(run.name, options.secure), run.server, options.events)}
     if unknown := set(options.events or ()) - planned:
         parser.error(f"none of these runs has the event {', '.join(sorted(unknown))}; see tests/applications/README.md")
     if not scenarios + tests:

@@ -8,7 +8,9 @@ from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import NodeExistsError
 
 connect, name = sys.argv[1:3]
-client = KazooClient(connect, timeout=20, connection_retry={"max_tries": -1, "max_delay": 1}, command_retry={"max_tries": -1, "max_delay": 1})
+ca, certificate = os.environ.get("TROUPE_TLS_CA"), os.environ.get("TROUPE_TLS_CERTIFICATE")
+client = KazooClient(connect, timeout=20, connection_retry={"max_tries": -1, "max_delay": 1}, command_retry={"max_tries": -1, "max_delay": 1},
+                     use_ssl=bool(ca), ca=ca, certfile=certificate, keyfile=certificate)
 changed = threading.Condition()
 reported = set()
 

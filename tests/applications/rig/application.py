@@ -16,6 +16,7 @@ from http.client import HTTPException
 from kazoo.exceptions import NoNodeError
 
 import harness
+import secure
 from servers import ephemeral_owners
 
 # The servers' addresses can be redirected for the processes of this group alone.
@@ -110,7 +111,9 @@ class Application:
 
     version = ""
     left_out = ()  # events that do not apply
-    uses_tls = False
+    uses_tls = False  # The scenario itself adds a TLS port to the servers.
+    why_not_secure = ""  # the reason why `--secure` leaves the scenario out
+    is_secure = False  # set by `--secure`
     work_znodes = ""  # a regular expression for the paths of the znodes that hold its work
     classpath = ""
     driver = None
@@ -145,6 +148,9 @@ class Application:
         """Whether the application keeps its work if the active process is killed now."""
         return True
 
+    def pipeline_requests(self) -> None:
+        """Sends many requests at once and waits for their replies, if the application can do that."""
+
     def check_while_refused(self) -> None:
         """Runs at the end of a limit, while Troupe still refuses writes."""
 
@@ -176,7 +182,8 @@ class Application:
         return path
 
     def java(self, *arguments, heap_mib=256):
-        return [*JAVA, f"-Xmx{heap_mib}m", f"-Djava.io.tmpdir={self.directory}/", f"-Duser.home={self.directory}", *arguments]
+        return [*JAVA, f"-Xmx{heap_mib}m", f"-Djava.io.tmpdir={self.directory}/", f"-Duser.home={self.directory}", *secure.java_flags(),
+                *arguments]
 
     def spawn(self, name, command, environment=None, **options):
         """The command must name a file in `self.directory`, so that the guard finds the process if the run is interrupted."""

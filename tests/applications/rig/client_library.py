@@ -44,6 +44,9 @@ class ClientLibrary(Application):
         with superuser(self.servers.connect) as client:
             return len(client.get_children("/lock")) == 2
 
+    def pipeline_requests(self) -> None:
+        self.driver.ask("burst", 100)
+
     def check_while_refused(self) -> None:
         """A read gets through on the connection on which the driver's write waits, and the lock has passed to a running process."""
         self.driver.ask("read")

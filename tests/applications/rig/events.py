@@ -12,10 +12,11 @@ from kazoo.exceptions import KazooException
 
 import harness
 import raw_client as raw
+import secure
 import zoo_servers
 from application import GROUP, SESSION_TIMEOUT_MS, Application, wait_for
 from mirror_nodes import MirrorNodes
-from results import CONTROL, MIGRATION, RESTARTED, TROUPE, UNAFFECTED
+from results import CONTROL, MIGRATION, NO_FAULT, RESTARTED, TROUPE, UNAFFECTED
 from servers import DISK_BYTES, MEMORY_MIB, Troupe, close_and_keep_logs, ephemeral_owners, superuser
 
 SEQUENTIAL = 2
@@ -33,6 +34,14 @@ def _active(application):
 
 def _wait_for_successor(application, name):
     application.wait_for(lambda: application.active() not in ("", None, name), f"another process takes over from {name}")
+
+
+def no_fault(application, work):
+    """A client that stalls recovers at its next request or ping. So the work must be its only traffic, and only a pause shows the stall."""
+    work.wait_for_pieces(3)
+    work.pipelines = True
+    work.wait_for_pieces(3)
+    work.pipelines = False
 
 
 def own_failover(application, work):
@@ -69,9 +78,17 @@ def rolling_restart(application, work):
     application.servers.rolling_restart()
 
 
+def _raw_client(servers: Troupe) -> raw.RawClient:
+    address = servers.address(servers.wait_for_leader())
+    client = raw.RawClient(address, harness.PATIENCE_S, limit_errors=True)
+    if secure.is_on():
+        client.socket = secure.context().wrap_socket(client.socket, server_hostname=address[0])
+    return client
+
+
 def _refuses_writes(servers: Troupe) -> bool:
     """An application that fails over with ephemeral znodes alone meets no refusal, so only a probe shows that the limit still holds."""
-    with raw.RawClient(servers.address(servers.wait_for_leader()), harness.PATIENCE_S, limit_errors=True) as probe:
+    with _raw_client(servers) as probe:
         probe.connect()
         return probe.request(raw.CREATE, raw.create_body("/probe-", b"", SEQUENTIAL))[0] != 0
 
@@ -120,7 +137,7 @@ def _full_disks(servers):
 @contextlib.contextmanager
 def _full_memory(servers):
     """Checkpoints and expired sessions free memory. So that no write slips through, 10 MB of watches take one node well past the limit."""
-    with raw.RawClient(servers.address(servers.wait_for_leader()), harness.PATIENCE_S, limit_errors=True) as filler:
+    with _raw_client(servers) as filler:
         def is_full():
             while filler.request(raw.CREATE, raw.create_body("/filler/", bytes(FILLER_BYTES), SEQUENTIAL))[0] == 0:
                 pass
@@ -240,7 +257,9 @@ def plan(application: Application, server: str, selected: list[str] | None) -> d
     def applicable(events: dict[str, Callable]) -> dict[str, Callable]:
         return {event: act for event, act in events.items() if event not in application.left_out}
 
-    if server == MIGRATION and application.uses_tls:
+    if server == MIGRATION and application.is_secure:
+        events = {}
+    elif server == MIGRATION and application.uses_tls:
         # The rig's mirror has no TLS port.
         events = applicable({"in-place": in_place}) | application.own_events(CONTROL)
     elif server == MIGRATION:
@@ -248,5 +267,6 @@ def plan(application: Application, server: str, selected: list[str] | None) -> d
     else:
         # ZooKeeper has no state of full memory from which it returns.
         limits = {CONTROL: {"full-disks": full_disks}, TROUPE: LIMITS}[server]
-        events = applicable(COMMON) | application.own_events(server) | applicable(limits | FAILOVER)
+        events = {NO_FAULT: no_fault} if application.is_secure else {}
+        events |= applicable(COMMON) | application.own_events(server) | applicable(limits | FAILOVER)
     return {event: act for event, act in events.items() if event in (selected or events)}

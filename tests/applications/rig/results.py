@@ -13,6 +13,9 @@ CONTROL, TROUPE, MIGRATION = "zookeeper", "troupe", "migration"
 SURVIVED, UNAFFECTED, SESSION_LOST, RESTARTED, FAILED = "yes", "no write refused", "session lost", "after a restart", "FAILED"
 WORK_LOST = "WORK LOST"
 PASSED, CONTROL_FAILED = "passed", "control failed"
+NO_FAULT = "no-fault"
+# A stall lasts until the client's next ping, a third of its session timeout of 20 seconds. A busy machine adds less than this.
+STALL_MARGIN_S = 3
 # For each event that the control lacks, its event that does the same to a client.
 COMPARABLE = {"full-memory": "full-disks", "live-migration": "rolling-restart", "way-back": "rolling-restart"}
 # For each harm, the outcomes of the control that are at least as bad.
@@ -56,7 +59,19 @@ class Run:
     def verdict(self, attempt: Attempt) -> str:
         if self.server == CONTROL:
             return CONTROL_FAILED if {FAILED, WORK_LOST} & set(attempt.outcomes.values()) else PASSED
+        if self.stall(attempt):
+            return FAILED
         return PASSED if all(self._is_acceptable(*entry) for entry in attempt.outcomes.items()) else FAILED
+
+    def stall(self, attempt: Attempt) -> str:
+        """Describes a pause without any fault that is clearly longer than the control's. Empty if there is none."""
+        controls = self._control.attempts[-1:] if self._control else []
+        theirs = next((one.pauses_s[NO_FAULT] for one in controls if NO_FAULT in one.pauses_s), None)
+        ours = attempt.pauses_s.get(NO_FAULT, 0)
+        if self.server == CONTROL or ours <= (theirs or 0) + STALL_MARGIN_S:
+            return ""
+        compared = "no control has measured that event" if theirs is None else f"on ZooKeeper for {theirs:.1f} s"
+        return f"{NO_FAULT}: the application stalled for {ours:.1f} s; {compared}"
 
     def _is_acceptable(self, event: str, outcome: str) -> bool:
         controls = self._control.attempts[-1:] if self._control else []
@@ -111,7 +126,7 @@ def table(runs: list[Run]) -> list[str]:
     for run, number, attempt in attempts:
         if run.verdict(attempt) != PASSED or attempt.reasons:
             lines += [f"{run.name} on {run.server}, attempt {number}: the logs are in {run.logs(number)}"]
-            lines += ["    " + reason for reason in attempt.reasons]
+            lines += ["    " + reason for reason in (*attempt.reasons, run.stall(attempt)) if reason]
             if run.lacks_control() and EXCUSED_BY.keys() & attempt.outcomes.values():
                 lines += ["    There is no control to compare with; run the scenario without --server."]
     return lines

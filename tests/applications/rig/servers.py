@@ -14,6 +14,7 @@ from kazoo.client import KazooClient
 
 import harness
 import packages
+import secure
 import zoo_servers
 
 ZOOKEEPER_VERSION = "3.9.5"
@@ -34,7 +35,8 @@ def zookeeper_command(zoo_cfg, flags=()):
 
 @contextlib.contextmanager
 def superuser(connect):
-    client = KazooClient(connect, timeout=30, command_retry={"max_tries": 10}, auth_data=[("digest", zoo_servers.SUPERUSER)])
+    client = KazooClient(connect, timeout=30, command_retry={"max_tries": 10}, auth_data=[("digest", zoo_servers.SUPERUSER)],
+                         **secure.kazoo_options())
     try:
         client.start(harness.PATIENCE_S)
         yield client
@@ -58,11 +60,26 @@ class Measured(zoo_servers.ZooServers):
     """Each data directory is a tmpfs, so the caller needs a mount namespace of its own."""
 
     def __init__(self):
-        super().__init__(ZOO_CFG, memory_mib=MEMORY_MIB)
+        super().__init__(ZOO_CFG + (secure.zoo_cfg() if secure.is_on() else ""), memory_mib=MEMORY_MIB)
         self._usage = {}
         for node in self.nodes:
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "tmpfs", self.data(node)], check=True)
         self.reset_configuration()
+        if secure.is_on():
+            harness.TLS_PORTS.update({port: secure.context() for _, port in self.addresses})
+
+    def server_line(self, node: int, reader: int = 0) -> str:
+        """The part after the semicolon would open a client port without TLS."""
+        line = super().server_line(node, reader)
+        return line.partition(";")[0] if secure.is_on() else line
+
+    def reset_configuration(self, *nodes: int) -> None:
+        super().reset_configuration(*nodes)
+        if not secure.is_on():
+            return
+        for node in nodes or self.nodes:
+            with open(self.path(node, "zoo.cfg"), "a") as file:
+                file.write("secureClientPortAddress=%s\nsecureClientPort=%d\n" % self.address(node))
 
     def wait_for(self, condition: Callable[[], Any], what: str) -> Any:
         """Polls seldom, because the four-letter words add to the measured CPU time."""

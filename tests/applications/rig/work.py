@@ -16,6 +16,7 @@ class LostWork(Failure):
 class Work:
     def __init__(self, application):
         self.acknowledged = []
+        self.pipelines = False  # Each piece of work begins with a burst of requests.
         self._application = application
         self._started = 0
         self._last_error = None
@@ -27,6 +28,8 @@ class Work:
         due = time.monotonic()
         for self._started in itertools.count(1):
             try:
+                if self.pipelines:
+                    self._application.pipeline_requests()
                 self._application.write(self._started)
                 self._pauses_s.append(time.monotonic() - due)
                 due = time.monotonic() + PAUSE_S
@@ -44,15 +47,19 @@ class Work:
     def stop(self):
         self._stopped.set()
 
-    def check(self):
-        """Two pieces of work that begin from now on succeed, and the application has all that it ever acknowledged."""
+    def wait_for_pieces(self, count: int) -> None:
+        """That many pieces of work begin from now on and succeed. The wait sends nothing to the application."""
         started = self._started
 
         def has_progressed():
-            assert sum(number > started for number in self.acknowledged) >= 2, repr(self._last_error)
+            assert sum(number > started for number in self.acknowledged) >= count, repr(self._last_error)
             return True
 
         self._application.wait_for(has_progressed, "the application works")
+
+    def check(self):
+        """Two pieces of work that begin from now on succeed, and the application has all that it ever acknowledged."""
+        self.wait_for_pieces(2)
         expected = set(self.acknowledged)
         missing = set()
 

@@ -21,6 +21,7 @@ def query(port, text):
 
 class Scenario(Application):
     version = "18.16.1"
+    why_not_secure = "this release of ClickHouse has no TLS for ZooKeeper"
 
     def install(self):
         self.executable = packages.debian(f"clickhouse-server={self.version}*") / "usr/sbin/clickhouse-server"

@@ -6,6 +6,7 @@ from scenarios import client_java
 
 class Scenario(client_java.Scenario):
     version = "3.4.10"  # 3.4.14 cannot resolve any address on Java 17.
+    why_not_secure = "this client has no TLS"
 
     def install(self):
         self.classpath = packages.javac(packages.maven(f"org.apache.zookeeper:zookeeper:{self.version}"), "Driver.java", "JavaClient.java")

@@ -17,6 +17,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="k
 class Scenario(kafka.Scenario):
     left_out = tuple(events.LIMITS)
     uses_tls = True
+    why_not_secure = "it configures TLS by itself"
     with_acls = True
 
     def configure_servers(self, servers):

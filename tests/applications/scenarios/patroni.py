@@ -7,6 +7,7 @@ import subprocess
 
 import harness
 import packages
+import secure
 from application import SESSION_TIMEOUT_MS, Application, http
 
 PORTS = (5431, 5432)
@@ -27,7 +28,8 @@ class Scenario(Application):
         for port in PORTS:
             name = f"patroni-{port}"
             config = self.file(name + ".yml", json.dumps({
-                "scope": "work", "name": name, "zookeeper": {"hosts": self.connect.split(",")}, "watchdog": {"mode": "off"},
+                "scope": "work", "name": name, "watchdog": {"mode": "off"},
+                "zookeeper": {"hosts": self.connect.split(","), **secure.patroni_settings()},
                 "restapi": {"listen": f"127.0.0.1:{port + REST}", "connect_address": f"127.0.0.1:{port + REST}"},
                 "bootstrap": {"initdb": ["no-sync"],
                               "dcs": {"ttl": SESSION_TIMEOUT_MS // 1000, "loop_wait": 2, "retry_timeout": 9, "synchronous_mode": True}},

@@ -71,7 +71,8 @@ class Scenario(Application):
         return "solr-" + self.collections("OVERSEERSTATUS")["leader"].removeprefix("127.0.0.1:").removesuffix("_solr")
 
     def own_events(self, server):
-        return {"status-page": self.show_status}
+        # Solr sends the four-letter words of that page without TLS.
+        return {} if self.is_secure else {"status-page": self.show_status}
 
     def show_status(self, _, work):
         status = self.request("admin/zookeeper/status")["zkStatus"]

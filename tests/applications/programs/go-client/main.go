@@ -3,9 +3,12 @@ package main
 
 import (
 	"bufio"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log"
+	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -108,9 +111,25 @@ func run(command, argument string) (string, error) {
 	}
 }
 
+func dialer() zk.Dialer {
+	caFile, certificateFile := os.Getenv("TROUPE_TLS_CA"), os.Getenv("TROUPE_TLS_CERTIFICATE")
+	if caFile == "" {
+		return net.DialTimeout
+	}
+	ca, err := os.ReadFile(caFile)
+	must(err)
+	certificate, err := tls.LoadX509KeyPair(certificateFile, certificateFile)
+	must(err)
+	config := &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{certificate}}
+	config.RootCAs.AppendCertsFromPEM(ca)
+	return func(network, address string, timeout time.Duration) (net.Conn, error) {
+		return tls.DialWithDialer(&net.Dialer{Timeout: timeout}, network, address, config)
+	}
+}
+
 func main() {
 	var err error
-	client, _, err = zk.Connect(strings.Split(os.Args[1], ","), 20*time.Second, zk.WithEventCallback(func(event zk.Event) {
+	client, _, err = zk.Connect(strings.Split(os.Args[1], ","), 20*time.Second, zk.WithDialer(dialer()), zk.WithEventCallback(func(event zk.Event) {
 		if event.State == zk.StateExpired {
 			log.Fatal("the session has expired")
 		}

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
-use zookeeper_client::{Acls, Client, CreateMode, Error, LockPrefix};
+use zookeeper_client::{Acls, Client, CreateMode, Error, LockPrefix, TlsOptions};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -61,10 +61,20 @@ async fn run(client: Client, mut reported: watch::Receiver<Vec<String>>, command
     }
 }
 
+async fn connect(servers: &str) -> Result<Client> {
+    let connector = Client::connector().with_session_timeout(Duration::from_secs(20));
+    let Ok(ca_file) = std::env::var("TROUPE_TLS_CA") else {
+        return Ok(connector.connect(servers).await?);
+    };
+    let identity = std::fs::read_to_string(std::env::var("TROUPE_TLS_CERTIFICATE")?)?;
+    let tls = TlsOptions::new().with_pem_ca(&std::fs::read_to_string(ca_file)?)?.with_pem_identity(&identity, &identity)?;
+    Ok(connector.with_tls(tls).secure_connect(servers).await?)
+}
+
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     let arguments: Vec<String> = std::env::args().collect();
-    let client = Client::connector().with_session_timeout(Duration::from_secs(20)).connect(&arguments[1]).await?;
+    let client = connect(&arguments[1]).await?;
     tokio::spawn(exit_with_session(client.clone()));
     if arguments[2] != "driver" {
         let _lock = client.lock(LockPrefix::new_curator("/lock", "lock-")?, b"", Acls::anyone_all()).await?;
