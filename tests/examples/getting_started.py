@@ -14,6 +14,8 @@ from transcripts import blocks_of, pattern_of
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests" / "ensemble"))
 import harness  # noqa: E402
+import ports  # noqa: E402
+import secured  # noqa: E402
 
 
 def steps_of(page):
@@ -30,10 +32,11 @@ def steps_of(page):
 def with_ports(command, port):
     """A test may not take the default ports. Only the Python client is given the others: each command must find them itself."""
     if command.startswith("troupe cli "):
-        assert "--dir=ensemble" in command, f"this command would go to whatever owns port 2181: {command}"
+        assert re.search("--dir=(ensemble|secured)", command), f"this command would go to whatever owns port 2181: {command}"
     assert "2181" not in command, command
     command = command.replace("CONNECT-STRING", ",".join(f"127.0.0.1:{port + node}" for node in range(3)))
     command = command.replace("troupe cli ", "troupe cli -waitforconnection ")
+    command = command.replace(" --secure", f" --secure --base-port={port + 3}")
     return command.replace(" --set=", f" --base-port={port} --set=")
 
 
@@ -43,7 +46,7 @@ class GettingStarted(unittest.TestCase):
         self.addCleanup(os.close, harness.start_guard(directory))
         self.addCleanup(harness.end_processes_of, directory)
         environment = dict(os.environ, PATH=os.path.dirname(os.environ["TROUPE"]) + ":" + os.environ["PATH"])
-        port = harness.free_ports(3)
+        port = harness.free_ports(6, (*ports.OF_NODES, secured.METRICS_DISTANCE))
         page = (SOURCE / "docs" / "getting-started.md").read_text().replace("/tmp/demo", directory)
         steps = list(steps_of(page[page.index("## Start an ensemble"):]))
         self.assertIn("troupe down", steps[-1][0])
