@@ -54,7 +54,7 @@ void require_earlier_secrets(const std::filesystem::path& directory, const init_
 void write_plan(const std::filesystem::path& directory, const init_plan& plan, int days) {
   std::vector<node_place> places;
   places.reserve(plan.machines.size());
-  for (const auto& one : plan.machines) places.push_back({one.host, one.directory});
+  for (const auto& one : plan.machines) places.push_back({{one.host}, one.directory});
   write_certificates(directory, places, days);
   for (const auto& secret : plan.secrets) {
     const auto file = directory / secret.file_name;
@@ -104,6 +104,9 @@ void print_instructions(std::ostream& out, const init_options& options, const in
   }
   out << "\nWith Troupe's package on the machines, these lines install the files, and start or reload each node:\n\n";
   for (const auto& one : plan.machines) out << "  " << installation_line(one) << "\n";
+  if (plan.adds_settings)
+    out << "\nA reload does not apply most settings. If the nodes were already running, then run\n"
+           "`sudo systemctl restart troupe` on one machine at a time.\n";
   print_member_changes(out, plan);
 
   const auto port = plan.config.secure_client_port;
