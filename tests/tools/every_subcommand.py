@@ -1,6 +1,7 @@
-"""Every subcommand on a secured ensemble. Node 1 has a PEM file, node 2 a separate key, and node 3 a key store.
+"""Every subcommand, kazoo and the C client on a secured ensemble.
 
-No certificate names 127.0.0.1. A new subcommand fails the first test until a case lists it in @runs and runs it.
+Node 1 has a PEM file, node 2 a separate key, and node 3 a key store. No certificate names 127.0.0.1.
+A new subcommand fails the first test until a case lists it in @runs and runs it.
 """
 
 import functools
@@ -14,6 +15,7 @@ import unittest.mock
 
 import harness
 import secured
+import tls_clients
 
 LISTED = set()
 
@@ -87,6 +89,16 @@ class EverySubcommand(secured.SecuredTest):
 
     def test_a_case_runs_each_subcommand(self):
         self.assertEqual(subcommands(), LISTED)
+
+    def test_kazoo_with_watches_and_pipelines(self):
+        app = self.ensemble.certificate("app")
+        for node in self.ensemble.nodes:
+            tls_clients.exercise_kazoo(self.ensemble.host(node), f"/kazoo{node}", ca=self.ensemble.ca, certfile=app, keyfile=app)
+
+    @unittest.skipUnless(tls_clients.c_client(), "no C client with TLS: tests/tools/build_c_client")
+    def test_the_c_client_with_watches_and_pipelines(self):
+        for node in self.ensemble.nodes:
+            tls_clients.exercise_c_client(self.ensemble.host(node), f"/c{node}", self.ensemble.ca, self.ensemble.certificate("app"))
 
     @runs("status", "why", "top", "member list")
     def test_commands_that_report(self):
