@@ -343,6 +343,20 @@ class EntryPoint(ZooCfgTest):
         harness.wait_until(lambda: harness.mode_of(("127.0.0.2", port)), "the node serves")
         self.assertEqual(subprocess.check_output([self.dir / "zkServer.sh", "status"], env=variables, text=True), "Mode: standalone\n")
 
+    def test_the_health_check_asks_a_mounted_node_conf_that_has_only_a_tls_port(self):
+        port = harness.free_ports(1)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/etc/troupe", "zoo1")[0], 0)
+        self.write(f'[troupe]\ndata-dir = "{self.dir / OWN}"\nballast = false\nhttp-port = 0\nclient-port = 0\nsecure-client-port = {port}\n'
+                   'tls-certificate = "zoo1.pem"\ntls-ca = "ca.pem"\n', "etc/troupe/node.conf")
+        self.mount("etc/troupe")
+
+        def is_healthy():
+            return subprocess.run([self.entrypoint, "--health"], env=self.environment(), capture_output=True).returncode == 0
+
+        self.assertFalse(is_healthy())
+        self.launch([self.entrypoint], self.environment())
+        harness.wait_until(is_healthy, "the node is healthy")
+
     def test_a_mounted_zoo_cfg_overrides_the_variables_and_its_java_env_is_run(self):
         self.write(f"dataDir={self.dir / OWN}\nclientPort=2182\ntickTime=700\n", "conf/zoo.cfg")
         self.write('SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.skipACL=yes"\n', "conf/java.env")
