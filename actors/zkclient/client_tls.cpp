@@ -51,11 +51,17 @@ bool client_tls::is_used_at(const endpoint& address) const {
   return !authorities.empty() || (port != nullptr && port->load_node_files != nullptr);
 }
 
+bool client_tls::has_session_certificate() const {
+  if (!is_used()) return false;
+  return !certificate.empty() || (authorities.empty() && configured.front().is_node_identity_of_sessions);
+}
+
 void client_tls::secure(connection& server, const endpoint& address, tls_use use) const {
   if (!is_used_at(address)) return;
   const auto* port = port_for(*this, address);
-  auto setup = authorities.empty() ? port->load_node_files(use)
-                                   : tls_setup{io::tls_client_context(authorities, certificate, {})};
+  auto setup = authorities.empty()
+                   ? port->load_node_files(use == tls_use::request || port->is_node_identity_of_sessions)
+                   : tls_setup{io::tls_client_context(authorities, certificate, {})};
   if (port != nullptr && port->where == address) setup.other_name = port->member_host;
   // No CA need have signed the node's own certificate, so the handshake must not reject it.
   if (setup.node_certificate) SSL_CTX_set_verify(setup.context.get(), SSL_VERIFY_NONE, nullptr);

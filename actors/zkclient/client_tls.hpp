@@ -36,7 +36,8 @@ struct configured_port {
   endpoint where;
   std::string member_host{};  ///< the node's host in `members`; a certificate usually names it, and not loopback
   /// Loads the node's own TLS files. Null if the port has no TLS, or if the user has given CA certificates.
-  std::function<tls_setup(tls_use)> load_node_files{};
+  std::function<tls_setup(bool presents_node_certificate)> load_node_files{};
+  bool is_node_identity_of_sessions = false;  ///< otherwise only requests present the node's certificate
 };
 
 struct client_tls {
@@ -48,6 +49,8 @@ struct client_tls {
   bool is_used_at(const endpoint&) const;
   /// At the addresses that are not configured.
   bool is_used() const { return is_used_at({}); }
+  /// Whether a session at those addresses presents a certificate.
+  bool has_session_certificate() const;
 
   /// Makes the handshake and checks the server, if TLS is used at this address. Throws socket_error, or std::runtime_error if a
   /// file is not usable.

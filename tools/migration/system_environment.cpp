@@ -62,7 +62,7 @@ std::string remote_nodes::try_write(const std::string& address) const try {
   auto result = zk::err::ok;
   session.create_and_remove(probe_path, 1, [&](zk::err error) { result = error; });
   session.wait();
-  return result == zk::err::ok ? "" : address + " answers a create with " + zkclient::text_of(result);
+  return result == zk::err::ok ? "" : address + " refuses a create: " + zkclient::text_of(result);
 } catch (const std::runtime_error& e) {
   return e.what();
 }
@@ -89,9 +89,7 @@ bool remote_nodes::has_login_for(const std::string& scheme) const {
   const auto suffices = [&](const auto& one) { return one.scheme == scheme || one.scheme == "operator"; };
   if (std::ranges::any_of(options_.identities, suffices)) return true;
   if (scheme == "sasl") return !options_.sasl.user.empty() || options_.sasl.kerberos.has_value();
-  // Without CA certificates from the user, TLS means the files of a node, which include a certificate.
-  const auto& tls = options_.tls;
-  return scheme == "x509" && tls.is_used() && (!tls.certificate.empty() || tls.authorities.empty());
+  return scheme == "x509" && options_.tls.has_session_certificate();
 }
 
 std::vector<std::string> remote_nodes::addresses() const { return zoo::split_list(options_.servers); }

@@ -126,9 +126,12 @@ word_port tls_port_of(const node_config& config, zkclient::client_tls given) {
   const auto where = on_this_machine({config.secure_client_address, config.secure_client_port});
   zkclient::configured_port port{where, member_host_of(config)};
   if (given.authorities.empty())
-    port.load_node_files = [files = config.tls, own = given.certificate](zkclient::tls_use use) {
-      return tls_setup_of_node(files, own, use);
+    port.load_node_files = [files = config.tls, own = given.certificate](bool presents_node_certificate) {
+      return tls_setup_of_node(files, own, presents_node_certificate);
     };
+  // With a separate key, sessions of earlier releases had no certificate. Where the port admits them, they keep that identity.
+  port.is_node_identity_of_sessions =
+      config.tls.key == config.tls.certificate || config.tls.of_clients == tls::demand::need;
   given.configured.push_back(std::move(port));
   return {where, std::move(given)};
 }

@@ -52,16 +52,11 @@ void trust_node(zkclient::tls_setup& setup, const tls::settings& files) {
   setup.node_certificate = tls::own_certificate(X509_dup(SSL_CTX_get0_certificate(loaded.get())));
 }
 
-/// With a separate key, sessions of earlier releases had no certificate. Where the port admits them, they keep that identity.
-bool presents_node_certificate(const tls::settings& files, zkclient::tls_use use) {
-  return use != zkclient::tls_use::session || files.key == files.certificate || files.of_clients == tls::demand::need;
-}
-
 }  // namespace
 
 zkclient::tls_setup tls_setup_of_node(const tls::settings& files, const std::string& own_certificate,
-                                      zkclient::tls_use use) try {
-  const bool is_node = own_certificate.empty() && presents_node_certificate(files, use);
+                                      bool presents_node_certificate) try {
+  const bool is_node = own_certificate.empty() && presents_node_certificate;
   zkclient::tls_setup setup{is_node ? context_with_node_key(files) : io::tls_client_context({}, own_certificate, {})};
   // A session sends logins, so the public CAs of this machine must not vouch for a node.
   auto* const empty_store = X509_STORE_new();
