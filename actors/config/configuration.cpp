@@ -53,11 +53,6 @@ std::string syntax_error(const caf::error& e, const std::string& name, const std
 
 node_config::node_config() { keys::set_defaults(keys::node_keys(), *this); }
 
-std::string own_address(const node_config& c) {
-  const auto& host = c.client_address;
-  return endpoint{host == "0.0.0.0" ? "127.0.0.1" : host == "::" ? "::1" : host, c.client_port}.text();
-}
-
 bool node_config::has_console() const {
   return console.value_or(http_address.starts_with("127.") || http_address == "::1" || http_address == "localhost");
 }

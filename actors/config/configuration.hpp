@@ -266,9 +266,6 @@ configuration_result parse_configuration(const std::string& text, const std::str
                                          const std::filesystem::path& directory, node_actor_config& caf,
                                          const std::vector<std::string>& settings = {});
 
-/// Where programs on this machine reach the node's client port: "127.0.0.1:2181".
-std::string own_address(const node_config&);
-
 /// What would stop the node from starting: ports that are taken, names that do not resolve, a data directory that
 /// cannot be made or written. One line each. Leaves nothing behind. Waits up to `patience_ms` for a taken port: a node
 /// killed a moment ago still holds its own until the kernel has taken it apart.
