@@ -8,11 +8,17 @@ public class JavaClient {
     static ZooKeeper client;
 
     public static void main(String[] arguments) throws Exception {
+        CountDownLatch connected = new CountDownLatch(1);
         client = new ZooKeeper(arguments[0], 20_000, event -> {
+            if (event.getState() == Watcher.Event.KeeperState.SyncConnected) {
+                connected.countDown();
+            }
             if (event.getState() == Watcher.Event.KeeperState.Expired) {
                 Runtime.getRuntime().halt(3);
             }
         });
+        // On a busy machine, the first TLS handshake of a new JVM can outlast the timeout of one attempt to connect.
+        connected.await();
         if (!arguments[1].equals("driver")) {
             lock();
             announce(arguments[1]);
