@@ -85,6 +85,10 @@ class Production(harness.EnsembleTest):
         program = KAZOO % (self.section("Connect applications").block("python"), harness.PATIENCE_S)
         self.assertIn("/from-kazoo", self.machines.sh("cd prod && /usr/bin/python3 -c " + shlex.quote(program)))
 
+    def test_commands_need_no_options_on_a_machine(self):
+        for command in ("status", "why", "top", "member list", "limit list", "backup list"):
+            self.machines.sh("sudo troupe " + command, "zoo2")
+
     def test_a_further_application_gets_its_own_subtree(self):
         self.machines.sh(self.section("Connect applications").block("sh"))
         self.machines.sh(cli("billing", "create /billing/invoice"))
