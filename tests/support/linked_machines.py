@@ -19,7 +19,7 @@ SSH = """#!/bin/sh
 HOME={directory}/$1 exec nsenter --target="$(cat {directory}/$1/holder)" --mount --net sh -c "$2"
 """
 # The argument `pid-file` names the test's directory, so that its guard finds the node.
-SYSTEMCTL = f"""#!/bin/sh -e
+SYSTEMCTL = """#!/bin/sh -e
 [ "$2" = troupe ]
 case $1 in
   enable) ;;
