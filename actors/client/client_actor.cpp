@@ -1,6 +1,5 @@
 #include "actors/client/client_actor.hpp"
 
-#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/mailbox_element.hpp>
 
@@ -110,6 +109,7 @@ void client_actor::on_exit() {
   loop_.unsubscribe_tick(address());
   watchers_.clear();
   subscribers_.clear();
+  subscriptions_of_.clear();
   if (resolver_) send_exit(resolver_, caf::exit_reason::user_shutdown);
   resolver_ = nullptr;
   if (const auto on_end = std::exchange(on_end_, nullptr)) on_end();
@@ -130,6 +130,7 @@ void client_actor::on_request(const Request& r, std::int64_t deadline_ms, std::u
     if (subscription == 0 || !r.who) return;
     monitor_once(r.who);
     subscribers_.emplace(subscription, r.who);
+    subscriptions_of_[r.who.id()].insert(subscription);
   } else {
     engine_.submit(r, deadline_ms, std::move(then));
   }
@@ -146,7 +147,7 @@ void client_actor::on_watch(const watch_session& w) {
   response<session_event>(*this, 0).succeed(engine_.session());
   if (!w.who) return;
   monitor_once(w.who);
-  watchers_.push_back(w.who);
+  watchers_.emplace(w.who.id(), w.who);
   notify(w.who, engine_.session());
 }
 
@@ -157,15 +158,14 @@ void client_actor::monitor_once(const caf::actor& who) {
 }
 
 void client_actor::on_down(const caf::down_msg& down) {
-  std::erase_if(watchers_, [&](auto& who) { return who.address() == down.source; });
-  std::vector<std::int64_t> orphans;
-  for (const auto& [subscription, who] : subscribers_)
-    if (who.address() == down.source) orphans.push_back(subscription);
-  for (const auto subscription : orphans) engine_.drop_subscription(subscription);
+  watchers_.erase(down.source.id());
+  const auto orphans = subscriptions_of_.extract(down.source.id());
+  if (!orphans) return;
+  for (const auto subscription : orphans.mapped()) engine_.drop_subscription(subscription);
 }
 
 void client_actor::on_session(const session_event& change) {
-  for (const auto& who : watchers_) notify(who, change);
+  for (const auto& [id, who] : watchers_) notify(who, change);
   if (change.state == session_state::closed && closing_) send(this, box(finished{}));
 }
 
@@ -178,9 +178,11 @@ void client_actor::on_unsubscribed(std::int64_t subscription) {
   const auto entry = subscribers_.extract(subscription);
   if (!entry) return;
   const auto& who = entry.mapped();
-  if (std::count(watchers_.begin(), watchers_.end(), who) == 0 &&
-      std::none_of(subscribers_.begin(), subscribers_.end(), [&](auto& other) { return other.second == who; }))
-    demonitor(who);
+  auto& remaining = subscriptions_of_[who.id()];
+  remaining.erase(subscription);
+  if (!remaining.empty()) return;
+  subscriptions_of_.erase(who.id());
+  if (!watchers_.contains(who.id())) demonitor(who);
 }
 
 void client_actor::resolve(std::size_t node, const endpoint& where) {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory_resource>
+#include <set>
 #include <vector>
 
 #include "actors/client/connections.hpp"
@@ -71,8 +72,10 @@ class client_actor final : public io::pinned_actor, io::turn_hook, io::fd_handle
   std::function<void()> on_end_;
   caf::actor resolver_;
   caf::strong_actor_ptr self_;  ///< The loop points to this actor, so it must live until on_exit.
-  std::vector<caf::actor> watchers_;
+  std::multimap<caf::actor_id, caf::actor> watchers_;
   std::map<std::int64_t, caf::actor> subscribers_;
+  /// The index of `subscribers_` by actor. Without it, the end of each of many recipes would search all subscriptions.
+  std::map<caf::actor_id, std::set<std::int64_t>> subscriptions_of_;
   bool closing_ = false;
 };
 

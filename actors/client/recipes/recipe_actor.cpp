@@ -63,7 +63,7 @@ void recipe_actor::stop_now() {
     if (!current_message_id().is_request()) return caf::message{};
     return client::make_error(client::code::cancelled, "the recipe was stopped");
   });
-  become(caf::behavior{client_handlers()});
+  become(caf::behavior{handlers_while_stopping().or_else(client_handlers())});
   end([this] {
     deliver(stops_, client::done{});
     quit();
@@ -79,6 +79,8 @@ void recipe_actor::on_exit() {
   deliver(owed_, client::make_error(client::code::cancelled));
   watches_.clear(), timers_.clear();
   put_off_.clear();
+  // The monitor would keep this actor's memory for as long as the client lives.
+  demonitor(client_.address());
   client_ = nullptr;
 }
 

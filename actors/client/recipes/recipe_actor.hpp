@@ -38,6 +38,8 @@ class recipe_actor : public caf::event_based_actor, protected surroundings {
 
  protected:
   virtual caf::message_handler handlers() = 0;
+  /// Replaces `handlers` from `stop` until the recipe has ended.
+  virtual caf::message_handler handlers_while_stopping() { return {}; }
   virtual void begin() {}
   virtual void on_session(const client::session_event&) {}
   virtual void on_gone(const caf::actor_addr&) {}  ///< somebody whom the recipe monitors
