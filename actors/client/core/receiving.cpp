@@ -207,8 +207,8 @@ bool machine::take_opening(wire::Response::Reader r) {
     subscriptions_.on_taken(o.subscription, r.getZxid());
   } else if (subscriptions_.has(o.subscription)) {
     subscriptions_.remove(o.subscription);
-    out_.tell(subscription_ended{o.subscription,
-                                 "the node refused to resume the subscription: error " + std::to_string(r.getError())});
+    out_.tell(subscription_ended{
+        o.subscription, "the node refused to resume the subscription: " + failure(r.getError(), {}, {}, {}).reason()});
   }
   o.call = 0;
   while (openings_sent_ && !openings_.front().call) openings_.pop_front(), --openings_sent_;
