@@ -2,7 +2,6 @@
 /// Named actors: singletons and services that fail over between processes, and proxies that find them. Link to troupe::named.
 ///
 ///     #include <caf/all.hpp>
-///     #include <caf/io/middleman.hpp>
 ///     #include <iostream>
 ///     #include <troupe/client.hpp>
 ///     #include <troupe/named.hpp>
@@ -13,8 +12,7 @@
 ///
 ///     int main() {
 ///       caf::actor_system_config config;
-///       config.load<caf::io::middleman>();
-///       caf::actor_system system{config};
+///       caf::actor_system system{troupe::named::prepare(config)};
 ///       troupe::client::connections links{system};
 ///       const auto zk = links.spawn("127.0.0.1:3181,127.0.0.1:3182,127.0.0.1:3183");
 ///       troupe::named::registry names{system, zk, {.listen_host = "127.0.0.1"}};

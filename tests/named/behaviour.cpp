@@ -4,6 +4,8 @@
 
 #include <caf/all.hpp>
 #include <caf/io/middleman.hpp>
+#include <filesystem>
+#include <future>
 #include <troupe/client.hpp>
 #include <troupe/named.hpp>
 #include <troupe/recipes.hpp>
@@ -32,15 +34,39 @@ caf::behavior named_echo(caf::event_based_actor* self, const std::string& name) 
           [](caf::get_atom) { return client::make_error(static_cast<int>(zk::err::node_exists)); }};
 }
 
+/// Replies to a number after so many milliseconds.
+caf::behavior slow_echo(caf::event_based_actor* self) {
+  const auto promises = std::make_shared<std::deque<caf::response_promise>>();
+  return {[=](int delay_ms) {
+            promises->push_back(self->make_response_promise());
+            self->delayed_send(self, std::chrono::milliseconds(delay_ms), caf::tick_atom::value, delay_ms);
+          },
+          [=](caf::tick_atom, int delay_ms) {
+            promises->front().deliver(delay_ms);
+            promises->pop_front();
+          }};
+}
+
+template <class Condition>
+void wait_until(Condition is_met) {
+  const auto deadline = std::chrono::steady_clock::now() + 60s;
+  while (!is_met()) {
+    if (std::chrono::steady_clock::now() > deadline) FAIL("the condition was not met");
+    std::this_thread::sleep_for(5ms);
+  }
+}
+
 testing::ensemble& node() {
   static testing::ensemble one(1);
   return one;
 }
 
 struct process {
-  static caf::actor_system_config& with_io(caf::actor_system_config& config) {
-    return config.load<caf::io::middleman>().set("scheduler.policy", caf::atom("sharing"));
+  caf::actor_system_config& configure() {
+    config.set("scheduler.policy", caf::atom("sharing"));
+    return is_prepared ? named::prepare(config) : config.load<caf::io::middleman>();
   }
+  explicit process(bool prepared = true) : is_prepared(prepared) {}
 
   template <class Reply, class... Message>
   caf::expected<Reply> ask(const caf::actor& to, const Message&... message) {
@@ -77,8 +103,9 @@ struct process {
     for (const auto& member : members) caf::anon_send_exit(member, caf::exit_reason::user_shutdown);
   }
 
+  const bool is_prepared;
   caf::actor_system_config config;
-  caf::actor_system system{with_io(config)};
+  caf::actor_system system{configure()};
   client::connections links{system};
   caf::actor zk = links.spawn(node().connect_string());
   std::optional<named::registry> names{std::in_place, system, zk, named::registry_options{.listen_host = "127.0.0.1"}};
@@ -135,7 +162,7 @@ TEST_CASE("each error says what is wrong and whether the request may have been d
     CHECK_FALSE(named::may_have_been_delivered(error));
   };
   const auto put = [&](const std::string& data) {
-    REQUIRE(static_cast<bool>(user.ask<client::changed>(user.zk, client::upsert{"/errors/x", data})));
+    REQUIRE(static_cast<bool>(user.ask<client::changed>(user.zk, client::upsert{"/errors/troupe-x-lease-1", data})));
   };
   const auto wait_for_error = [&](const caf::actor& proxy, const std::string& part) {
     auto error = user.error_of(proxy, std::string());
@@ -146,9 +173,10 @@ TEST_CASE("each error says what is wrong and whether the request may have been d
     undelivered(error, part);
   };
   const auto proxy = user.names->proxy("/errors", {.buffer_timeout = 100ms, .reply_timeout = 200ms});
+  REQUIRE(static_cast<bool>(user.ask<client::changed>(user.zk, client::upsert{"/errors/state", "not an entry"})));
   wait_for_error(proxy, "no actor was registered");
   put("rubbish");
-  wait_for_error(proxy, "/errors/x is not the entry of a named actor");
+  wait_for_error(proxy, "/errors/troupe-x-lease-1 is not the entry of a named actor");
   put("address=" + server.names->address() + "\nactor=stale\n");
   wait_for_error(proxy, "does not run this actor");
   const auto closed = named::registry(server.system, server.zk, {.listen_host = "127.0.0.1"}).address();
@@ -186,7 +214,7 @@ TEST_CASE("an address that drops packets, like a lost machine, delays no connect
   process server;
   process user;
   const auto entry = "address=127.0.0.1:" + std::to_string(ntohs(address.sin_port)) + "\nactor=x\n";
-  user.ask<client::changed>(user.zk, client::upsert{"/lost/x", entry});
+  user.ask<client::changed>(user.zk, client::upsert{"/lost/troupe-x-lease-1", entry});
   const auto proxy = user.names->proxy("/lost", {.buffer_timeout = 200ms, .connect_timeout = 1s});
   for (int i = 0; !has(user.error_of(proxy, std::string()), "Connection timed out"); ++i) REQUIRE(i < 300);
   server.names->service("/lost", server.spawn_member("m"));
@@ -194,8 +222,11 @@ TEST_CASE("an address that drops packets, like a lost machine, delays no connect
 }
 
 TEST_CASE("messages keep their order and their sender, and a proxy ends with its last handle") {
-  process server;
-  process user;
+  bool is_prepared = true;
+  SUBCASE("prepared") {}
+  SUBCASE("not prepared") { is_prepared = false; }
+  process server(is_prepared);
+  process user(is_prepared);
   auto proxy = user.names->proxy("/order");
   for (int i = 0; i < 200; ++i) user.self->send(proxy, i);
   server.names->singleton("/order", [&](const named::leadership&) { return server.system.spawn(double_it); });
@@ -290,4 +321,183 @@ TEST_CASE("an observer follows an election, and the fence of a deposed leader fa
   leader.ask<client::done>(candidate, recipes::stop{});
   CHECK(watcher.next<recipes::leader>().fencing == 0);
   CHECK_FALSE(leader.ask<client::multi_result>(leader.zk, fenced)->committed);
+}
+
+TEST_CASE("a busy singleton that is stopped handles what it has, and its successor gets the rest") {
+  process first;
+  process second;
+  process user;
+  std::promise<void> go;
+  const auto may_go = go.get_future().share();
+  const auto offer = first.names->singleton("/busy", [&](const named::leadership&) {
+    return first.system.spawn<caf::detached>([may_go]() -> caf::behavior {
+      return {[may_go](int number) {
+        if (number != 0) may_go.wait();
+        return number;
+      }};
+    });
+  });
+  const auto proxy = user.names->proxy("/busy");
+  REQUIRE(*user.ask<int>(proxy, 0) == 0);
+  second.names->singleton("/busy", [&](const named::leadership&) { return second.system.spawn(double_it); });
+  user.self->send(proxy, 1);
+  caf::anon_send(offer, recipes::stop{});
+  for (int i = 2; i <= 2'000; ++i) user.self->send(proxy, i);
+  go.set_value();
+  int handled_by_first = 0;
+  for (int i = 1; i <= 2'000; ++i) handled_by_first += user.next<int>() == i ? 1 : 0;
+  CHECK(handled_by_first >= 1);
+  first.self->wait_for(offer);
+  CHECK(*user.ask<int>(proxy, 21) == 42);
+}
+
+TEST_CASE("a withdrawn member's late replies count, also across processes without heartbeats") {
+  process prepared;
+  process plain(false);
+  process other_plain(false);
+  const auto offer =
+      prepared.names->service("/slow/prepared", prepared.members.emplace_back(prepared.system.spawn(slow_echo)));
+  other_plain.names->service("/slow/plain", other_plain.system.spawn(slow_echo));
+  const auto to_prepared = plain.names->proxy("/slow/prepared");
+  const auto to_plain = prepared.names->proxy("/slow/plain");
+  REQUIRE(*plain.ask<int>(to_prepared, 0) == 0);
+  REQUIRE(*prepared.ask<int>(to_plain, 0) == 0);
+  constexpr int longer_than_connection_timeout_ms = 5'500;
+  auto request = plain.self->request(to_prepared, 60s, longer_than_connection_timeout_ms);
+  caf::anon_send(offer, recipes::stop{});
+  CHECK(static_cast<bool>(prepared.ask<int>(to_plain, longer_than_connection_timeout_ms)));
+  request.receive([](int) {}, [](const caf::error& error) { FAIL(text_of(error)); });
+}
+
+TEST_CASE("the lookup of release 0.8.0 finds a singleton, whose znode names another actor during a planned stop") {
+  process server;
+  process user(false);
+  const auto offer = server.offer_singleton("/legacy", "s");
+  user.wait_for_reply(user.names->proxy("/legacy"), "s");
+  const auto entry = "/legacy/" + user.ask<client::children>(user.zk, client::get_children{"/legacy"})->names.at(0);
+  const auto data = user.ask<client::data>(user.zk, client::get_data{entry})->bytes;
+  const auto port = user.system.middleman().remote_actor("127.0.0.1", parse_endpoint(server.names->address())->port);
+  const auto found = user.ask<caf::actor>(*port, caf::get_atom::value, data.substr(data.find("actor=") + 6, 32));
+  CHECK(*user.ask<std::string>(*found, std::string()) == "s");
+  user.ask<client::subscribed>(
+      user.zk, client::subscribe{entry, client::scope::node, -1, true, caf::actor_cast<caf::actor>(user.self)});
+  caf::anon_send(offer, recipes::stop{});
+  CHECK(user.next<client::changes>().list.at(0).data.find("actor=stopping") != std::string::npos);
+}
+
+TEST_CASE("a new message of a typed interface reaches only new members, and the others still reach old ones") {
+  using both = doubler::extend<caf::replies_to<caf::put_atom, std::string>::with<std::string>>;
+  process server;
+  process user;
+  server.names->service("/versions", server.system.spawn(double_it));
+  auto call = caf::make_function_view(user.names->proxy<both>("/versions"));
+  CHECK(*call(21) == 42);
+  const auto refusal = call(caf::put_atom::value, std::string("x")).error();
+  CHECK(has(refusal, "it lacks caf::replies_to<put,@str>"));
+  CHECK_FALSE(named::may_have_been_delivered(refusal));
+  server.names->service("/versions", server.system.spawn([]() -> both::behavior_type {
+    return {[](int number) { return 2 * number; }, [](caf::put_atom, const std::string& text) { return text; }};
+  }));
+  wait_until([&] { return static_cast<bool>(call(caf::put_atom::value, std::string("x"))); });
+  for (int i = 0; i < 4; ++i) CHECK(static_cast<bool>(call(caf::put_atom::value, std::string("x"))));
+}
+
+TEST_CASE("entries get the ACL of their parent") {
+  process server;
+  process anonymous;
+  server.ask<client::done>(server.zk, client::add_auth{"digest", "owner:secret"});
+  auto acl = client::acl_of_creator();
+  acl.push_back({zk::perm::read, {"world", "anyone"}});
+  for (const std::string path : {"/guarded-one", "/guarded-many"}) {
+    REQUIRE(static_cast<bool>(server.ask<client::created>(server.zk, client::create{.path = path, .acl = acl})));
+    path == "/guarded-one" ? server.offer_singleton(path, "s") : server.names->service(path, server.spawn_member("s"));
+    anonymous.wait_for_reply(anonymous.names->proxy(path), "s");
+    const auto name = anonymous.ask<client::children>(anonymous.zk, client::get_children{path})->names.at(0);
+    CHECK(client::failure_of(anonymous.error_of(anonymous.zk, client::set_data{path + "/" + name, ""}))
+              .is(zk::err::no_auth));
+  }
+}
+
+TEST_CASE("the program learns of a blocked singleton, and can keep the successor out") {
+  process server;
+  std::promise<void> go;
+  std::promise<std::string> blocked_path;
+  std::promise<void> is_blocked;
+  named::registry names{server.system,
+                        server.zk,
+                        {.listen_host = "127.0.0.1", .time_to_stop = 100ms, .on_blocked = [&](const std::string& path) {
+                           blocked_path.set_value(path);
+                           return named::blocked_singleton::wait;
+                         }}};
+  const auto offer = names.singleton("/blocked", [&](const named::leadership&) {
+    return server.system.spawn<caf::detached>([&] {
+      is_blocked.set_value();
+      go.get_future().wait();
+    });
+  });
+  is_blocked.get_future().wait();
+  caf::anon_send(offer, recipes::stop{});
+  CHECK(blocked_path.get_future().get() == "/blocked");
+  CHECK(server.ask<client::children>(server.zk, client::get_children{"/blocked"})->names.size() == 1);
+  go.set_value();
+  server.self->wait_for(offer);
+}
+
+TEST_CASE("a member ends with its registry, even if the client was closed first") {
+  process server;
+  process user;
+  const auto member = server.spawn_member("m");
+  const auto offer = server.names->service("/closed-first", member);
+  user.wait_for_reply(user.names->proxy("/closed-first"), "m");
+  server.ask<client::done>(server.zk, client::close{});
+  server.self->wait_for(offer);
+  server.self->monitor(member);
+  server.names.reset();
+  CHECK(server.next<caf::down_msg>().source == member.address());
+}
+
+TEST_CASE("a program follows the members of a service, and sends to all of them") {
+  process server;
+  process user;
+  user.names->follow("/all", caf::actor_cast<caf::actor>(user.self));
+  std::vector<caf::actor> offers;
+  for (const std::string name : {"a", "b"}) {
+    offers.push_back(server.names->service("/all", server.spawn_member(name), {.name = name}));
+    const auto joined = user.next<named::members_changed>().joined.at(0);
+    CHECK(joined.name == name);
+    CHECK(joined.address == server.names->address());
+    CHECK(*user.ask<std::string>(joined.handle, std::string()) == name);
+  }
+  const auto all = user.names->broadcast("/all");
+  user.self->send(all, std::string());
+  CHECK(std::set{user.next<std::string>(), user.next<std::string>()} == std::set<std::string>{"a", "b"});
+  CHECK(has(user.error_of(all, std::string()), "use send instead of request"));
+  caf::anon_send(offers.front(), recipes::stop{});
+  CHECK(user.next<named::members_changed>().left.at(0).name == "a");
+}
+
+TEST_CASE("more proxies and members than 1,024 work, on a fixed number of threads, and ended ones are freed") {
+  const auto* count = std::getenv("NAMED_ACTORS");
+  const auto threads = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); };
+  process server;
+  process user;
+  server.names->service("/scale/first", server.system.spawn(double_it));
+  CHECK(*user.ask<int>(user.names->proxy("/scale/first"), 1) == 2);
+  const auto before = threads();
+  std::vector<caf::actor> proxies;
+  caf::actor_addr offer;
+  for (int i = count != nullptr ? std::stoi(count) : 1'100; i > 0; --i) {
+    const auto path = "/scale/" + std::to_string(i);
+    offer = (i % 2 == 0 ? server.names->singleton(
+                              path, [&](const named::leadership&) { return server.system.spawn(double_it); })
+                        : server.names->service(path, server.system.spawn(double_it)))
+                .address();
+    proxies.push_back(user.names->proxy(path));
+  }
+  for (const auto& proxy : proxies) {
+    REQUIRE(static_cast<bool>(user.ask<int>(proxy, 1)));
+    REQUIRE(threads() <= before);
+  }
+  server.names.reset();
+  wait_until([&] { return caf::actor_cast<caf::actor_control_block*>(offer)->weak_refs == 1; });
 }

@@ -3,33 +3,14 @@
 import collections
 import os
 import signal
-import subprocess
 import sys
 import tempfile
 
 import harness
 from harness import wait_until
+from trial_process import Process
 
 TRIAL = sys.argv.pop(1)
-
-
-class Process:
-    def __init__(self, role, nodes, output):
-        self.output = output
-        with open(output, "w") as file:
-            self.child = subprocess.Popen([TRIAL, role, nodes], stdin=subprocess.PIPE, stdout=file, text=True)
-
-    def lines(self, *kinds):
-        with open(self.output) as file:
-            return [line.split() for line in file if line.endswith("\n") and line.split()[0] in kinds]
-
-    def term(self):
-        return max((int(line[1]) for line in self.lines("elected")), default=0)
-
-    def kill(self):
-        self.child.kill()
-        self.child.wait()
-        self.child.stdin.close()
 
 
 class Faults(harness.EnsembleTest):
@@ -38,7 +19,7 @@ class Faults(harness.EnsembleTest):
 
     def start(self, role):
         nodes = ",".join("%s:%d" % (host, port + 1000) for host, port in self.ensemble.addresses)
-        process = Process(role, nodes, os.path.join(tempfile.mkdtemp(dir=self.directory), role))
+        process = Process([TRIAL, role, nodes], os.path.join(tempfile.mkdtemp(dir=self.directory), role))
         self.addCleanup(process.kill)
         return process
 

@@ -1,4 +1,5 @@
-/// The processes of faults.py, which judges their lines: named_trial server|customer NODES. Both end with their standard input.
+/// The processes of faults.py and containers.py, which judge their lines: named_trial server|customer NODES [KEY=VALUE...].
+/// Both end with their standard input. `setting` reads the keys.
 
 #include <unistd.h>
 
@@ -14,6 +15,14 @@ namespace {
 namespace client = troupe::client;
 namespace named = troupe::named;
 using namespace std::chrono_literals;
+
+std::vector<std::string> arguments;
+
+std::string setting(const std::string& key, const std::string& fallback = {}) {
+  for (const auto& argument : arguments)
+    if (argument.starts_with(key + "=")) return argument.substr(key.size() + 1);
+  return fallback;
+}
 
 /// One write, so that a killed process leaves whole lines.
 template <class... Words>
@@ -46,6 +55,7 @@ caf::behavior seller(caf::event_based_actor* self, const caf::actor& zk, const n
 caf::behavior printer() {
   return {[](int id) {
     record("handled", id, "printer");
+    record("printed", id, std::chrono::steady_clock::now().time_since_epoch().count());
     return id;
   }};
 }
@@ -54,15 +64,14 @@ caf::behavior printer() {
 void serve(caf::actor_system& system, const caf::actor& zk) {
   std::mutex mutex;
   std::map<troupe::zxid_t, named::leadership> terms;
-  const auto member = system.spawn(printer);
-  named::registry names{system, zk, {.listen_host = "127.0.0.1"}};
+  named::registry names{system, zk, {.listen_host = setting("host", "127.0.0.1")}};
   names.singleton("/office", [&](const named::leadership& lead) {
     const std::lock_guard lock(mutex);
     terms[lead.fencing] = lead;
     record("elected", lead.fencing);
     return system.spawn(seller, zk, lead);
   });
-  names.service("/printers", member);
+  names.service("/printers", system.spawn(printer));
   caf::scoped_actor self{system};
   for (troupe::zxid_t fencing = 0; std::cin >> fencing;) {
     std::unique_lock lock(mutex);
@@ -77,12 +86,11 @@ void serve(caf::actor_system& system, const caf::actor& zk) {
               },
               [](const client::failure&) {});
   }
-  self->send_exit(member, caf::exit_reason::user_shutdown);
 }
 
 /// Sends a request every few milliseconds, without a timeout of its own. After close_atom it ends with its last open request.
 caf::behavior customer(caf::stateful_actor<int>* self, const std::vector<caf::actor>& proxies) {
-  self->state = 0;
+  self->state = std::stoi(setting("first-id", "0"));
   self->send(self, caf::tick_atom::value);
   return {[=](caf::tick_atom) {
             const int id = ++self->state;
@@ -91,6 +99,7 @@ caf::behavior customer(caf::stateful_actor<int>* self, const std::vector<caf::ac
                 .then([id](int echo) { record(echo == id ? "replied" : "confused", id); },
                       [id](const caf::error& error) {
                         record(named::may_have_been_delivered(error) ? "unknown" : "undelivered", id);
+                        record("error", id, client::failure_of(error).what());
                       });
             self->delayed_send(self, 15ms, caf::tick_atom::value);
           },
@@ -103,7 +112,8 @@ caf::behavior customer(caf::stateful_actor<int>* self, const std::vector<caf::ac
 
 void buy(caf::actor_system& system, const caf::actor& zk) {
   named::registry names{system, zk};
-  const named::proxy_options in_turn{.buffer_timeout = 2s};
+  const named::proxy_options in_turn{.buffer_timeout = std::chrono::seconds(std::stoi(setting("buffer-timeout", "2"))),
+                                     .reply_timeout = std::chrono::seconds(std::stoi(setting("reply-timeout", "30")))};
   auto by_key = in_turn;
   by_key.key = [](const caf::message& message) { return std::to_string(message.get_as<int>(0) % 7); };
   const std::vector proxies{names.proxy("/office", in_turn), names.proxy("/printers", in_turn),
@@ -117,11 +127,18 @@ void buy(caf::actor_system& system, const caf::actor& zk) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 3) return 2;
+  if (argc < 3) return 2;
+  arguments.assign(argv + 3, argv + argc);
   caf::actor_system_config config;
   config.load<caf::io::middleman>().set("scheduler.policy", caf::atom("sharing"));
+  if (setting("prepare") != "no") named::prepare(config);
   caf::actor_system system{config};
+  record("identity", ::getpid(), to_string(system.node()));
   client::connections links{system};
-  const auto zk = links.spawn({.nodes = {argv[2]}, .session_timeout = 4s, .log = nullptr});
+  client::options options{.nodes = {argv[2]},
+                          .session_timeout = std::chrono::seconds(std::stoi(setting("session-timeout", "4"))),
+                          .log = nullptr};
+  if (!setting("ca").empty()) options.tls = {.authorities = setting("ca"), .certificate = setting("certificate")};
+  const auto zk = links.spawn(std::move(options));
   std::string_view(argv[1]) == "server" ? serve(system, zk) : buy(system, zk);
 }

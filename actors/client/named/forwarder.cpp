@@ -4,6 +4,7 @@
 #include <caf/send.hpp>
 #include <caf/uniform_type_info_map.hpp>
 
+#include "actors/client/core/longest_wait.hpp"
 #include "actors/client/errors.hpp"
 #include "actors/client/named/inline_actor.hpp"
 
@@ -26,6 +27,31 @@ void require_serializable(const caf::actor_system& system, const caf::type_erase
   }
 }
 
+/// Whether the message has the argument types of a signature such as "caf::replies_to<put,@str>::with<@i32>".
+bool has_arguments_of(const caf::actor_system& system, const caf::type_erased_tuple& message,
+                      std::string_view signature) {
+  const auto consume = [&](const std::string& text) {
+    if (!signature.starts_with(text)) return false;
+    signature.remove_prefix(text.size());
+    return true;
+  };
+  if (!consume("caf::replies_to<")) return false;
+  for (std::size_t i = 0; i < message.size(); ++i) {
+    const auto* end = i + 1 == message.size() ? ">::with<" : ",";
+    if (consume(system.types().portable_name(message.type(i)) + end)) continue;
+    if (!message.match_element<caf::atom_value>(i)) return false;
+    if (!consume(to_string(message.get_as<caf::atom_value>(i)) + end)) return false;
+  }
+  return !message.empty();
+}
+
+/// Makes the content of a mailbox element shareable.
+caf::message share_content(caf::mailbox_element_ptr& element) {
+  auto message = element->move_content_to_message();
+  element = caf::make_mailbox_element(std::move(element->sender), element->mid, std::move(element->stages), message);
+  return message;
+}
+
 }  // namespace
 
 std::optional<std::string> first_string(const caf::message& message) {
@@ -39,9 +65,21 @@ bool may_have_been_delivered(const caf::error& error) {
   return failure.operation() != proxy_operation || failure.may_have_been_done();
 }
 
-forwarder::forwarder(caf::actor_system& system, router_settings settings, decltype(proxy_options::key) key,
-                     std::function<void(const std::string&)> log)
-    : system_(system), path_(settings.path), key_(std::move(key)), log_(std::move(log)), router_(std::move(settings)) {}
+forwarder::forwarder(caf::actor_system& system, proxy_setup setup)
+    : system_(system), setup_(std::move(setup)), router_(settings_for_router()) {}
+
+router_settings forwarder::settings_for_router() {
+  return {.path = setup_.path,
+          .needs = setup_.needs,
+          .max_messages = setup_.options.max_messages,
+          .buffer_ms = client::capped(setup_.options.buffer_timeout).count(),
+          .reply_ms = client::capped(setup_.options.reply_timeout).count(),
+          .has_heartbeats = closes_silent_connections(system_),
+          .first_turn = recipes::child(setup_.path, "troupe-" + recipes::random_token()),
+          .matches = [this](message_number number, const std::string& signature) {
+            return has_arguments_of(system_, held_.at(number).message->content(), signature);
+          }};
+}
 
 void forwarder::open(caf::actor controller, caf::actor return_address) {
   const std::lock_guard lock(mutex_);
@@ -60,10 +98,8 @@ void forwarder::close() {
 }
 
 std::optional<std::string> forwarder::key_of(caf::mailbox_element_ptr& element) const {
-  if (!key_) return std::nullopt;
-  const auto message = element->move_content_to_message();
-  element = caf::make_mailbox_element(std::move(element->sender), element->mid, std::move(element->stages), message);
-  return key_(message);
+  if (!setup_.options.key) return std::nullopt;
+  return setup_.options.key(share_content(element));
 }
 
 void forwarder::on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr message, caf::execution_unit* unit) {
@@ -76,6 +112,7 @@ void forwarder::on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr
     refusal = error.what();
   }
   const bool is_request = message->mid.is_request();
+  if (is_request && setup_.is_broadcast) refusal = "a broadcast has no single reply: use send instead of request";
   caller from{std::move(proxy), message->sender, message->mid, {}};
   if (is_request) from.stages.swap(message->stages);
 
@@ -84,7 +121,9 @@ void forwarder::on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr
   held_.emplace(number, held{std::move(from), std::move(message)});
   router_effects fx;
   if (refusal)
-    fx.verdicts.push_back({number, 0, static_cast<std::int32_t>(zk::err::bad_arguments), *refusal});
+    fx.fail(number, static_cast<std::int32_t>(zk::err::bad_arguments), *refusal);
+  else if (setup_.is_broadcast)
+    router_.on_broadcast(steady_ms(), number, fx);
   else
     router_.on_message(steady_ms(), number, is_request, key, fx);
   carry_out(std::move(lock), fx, unit);
@@ -92,7 +131,7 @@ void forwarder::on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr
 
 void forwarder::on_reply(caf::mailbox_element_ptr reply, caf::execution_unit* unit) {
   if (!reply->mid.is_response())
-    return log_("dropped a message to the sender of a request, which takes only the reply");
+    return setup_.log("dropped a message to the sender of a request, which takes only the reply");
   const auto number = reply->mid.request_id().integer_value();
   if (reply->content().match_elements<caf::error>()) {
     // These errors would claim that nothing was done. The target may have passed them on from a request of its own.
@@ -104,34 +143,56 @@ void forwarder::on_reply(caf::mailbox_element_ptr reply, caf::execution_unit* un
                             std::string("the actor has failed with '") + client::failure_of(error).what() + "'");
   }
   std::unique_lock lock(mutex_);
-  if (!router_.on_reply(number)) return;
+  router_effects fx;
+  if (!router_.on_reply(steady_ms(), number, fx)) return;
   answer(std::move(held_.extract(number).mapped()), std::move(reply));
-  drain(lock, unit);
+  carry_out(std::move(lock), fx, unit);
 }
 
-router_effects forwarder::apply(const event& what) {
+void forwarder::apply(const event& what) {
   std::unique_lock lock(mutex_);
   router_effects fx;
   what(router_, steady_ms(), fx);
   carry_out(std::move(lock), fx, nullptr);
-  return fx;
 }
 
-router_effects forwarder::on_connected(link_number link, const caf::actor& target) {
-  return apply([&](router& logic, std::int64_t now_ms, router_effects& fx) {
+void forwarder::on_connected(link_number link, const caf::actor& target) {
+  apply([&](router& logic, std::int64_t now_ms, router_effects& fx) {
     links_.emplace(link, target);
     logic.on_connected(now_ms, link, fx);
   });
 }
 
+void forwarder::on_broken(link_number link, const std::string& why) {
+  apply([&](router& logic, std::int64_t now_ms, router_effects& fx) { logic.on_broken(now_ms, link, why, fx); });
+}
+
+void forwarder::on_stopping(link_number link) {
+  apply([&](router& logic, std::int64_t now_ms, router_effects& fx) { logic.on_stopping(now_ms, link, fx); });
+}
+
+/// Dials and drops pass through the outbox too, so that a drop follows the last message of its link.
 void forwarder::carry_out(std::unique_lock<std::mutex> lock, router_effects& fx, caf::execution_unit* unit) {
-  for (const auto& verdict : fx.verdicts)
-    verdict.link != 0 ? forward(verdict.message, links_.at(verdict.link)) : fail(verdict, fx);
-  for (const auto link : fx.drops) links_.erase(link);  // The controller still holds these actors.
+  for (const auto& verdict : fx.verdicts) {
+    if (verdict.link == 0)
+      finish(verdict, fx);
+    else if (verdict.is_copy)
+      forward_copy(verdict.message, links_.at(verdict.link));
+    else
+      forward(verdict.message, links_.at(verdict.link));
+  }
+  if (setup_.follower && !fx.member_changes.empty()) notify_follower(fx.member_changes);
+  for (const auto& dial : fx.dials)
+    outbox_.push_back({setup_.peers.receiver(), connector::dial(shared_from_this(), dial.link, dial.to,
+                                                                client::capped(setup_.options.connect_timeout))});
+  for (const auto link : fx.drops) {
+    outbox_.push_back({setup_.peers.receiver(), connector::drop(shared_from_this(), link)});
+    if (auto dropped = links_.extract(link)) outbox_.back().former_target = std::move(dropped.mapped());
+  }
   if (fx.tick_at_ms) schedule_tick(*fx.tick_at_ms);
   drain(lock, unit);
   lock.unlock();
-  for (const auto& line : fx.notes) log_(line);
+  for (const auto& line : fx.notes) setup_.log(line);
 }
 
 void forwarder::schedule_tick(std::int64_t time_ms) {
@@ -157,11 +218,33 @@ void forwarder::forward(message_number number, const caf::actor& target) {
   outbox_.push_back(std::move(next));
 }
 
-void forwarder::fail(const router_effects::verdict& verdict, router_effects& fx) {
+void forwarder::forward_copy(message_number number, const caf::actor& target) {
+  auto& original = held_.at(number).message;
+  auto content = share_content(original);
+  outbox_.push_back({caf::actor_cast<caf::strong_actor_ptr>(target),
+                     caf::make_mailbox_element(original->sender, original->mid, original->stages, std::move(content))});
+}
+
+void forwarder::notify_follower(const std::vector<router_effects::member_change>& changes) {
+  members_changed event{.path = setup_.path};
+  for (const auto& change : changes) {
+    auto& list = change.is_usable ? event.joined : event.left;
+    list.push_back({change.where.name, change.where.address.text(), links_.at(change.link)});
+  }
+  outbox_.push_back({caf::actor_cast<caf::strong_actor_ptr>(setup_.follower),
+                     caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::move(event))});
+}
+
+void forwarder::finish(const router_effects::verdict& verdict, router_effects& fx) {
   auto failed = std::move(held_.extract(verdict.message).mapped());
-  if (failed.from.id.is_request()) return answer(std::move(failed), error_message(verdict.code, verdict.why));
+  if (failed.from.id.is_request()) {
+    const bool may_be_misrouted = verdict.code == client::code::connection_loss && !is_prepared(system_.node());
+    return answer(std::move(failed),
+                  error_message(verdict.code, verdict.why + (may_be_misrouted ? node_id_advice : "")));
+  }
   // An error message would end a sender that expects none.
   outbox_.push_back({nullptr, nullptr, std::move(failed)});
+  if (verdict.code == 0) return;
   ++dropped_;
   if (steady_ms() < quiet_until_ms_) return;
   quiet_until_ms_ = steady_ms() + 1'000;
@@ -187,8 +270,9 @@ void forwarder::answer(held request, caf::mailbox_element_ptr reply) {
 caf::mailbox_element_ptr forwarder::error_message(std::int32_t code, const std::string& why) const {
   const auto* outcome = code == client::code::connection_loss ? "; the request may have been delivered"
                                                               : "; the request was not delivered";
-  return caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
-                                   client::make_error(client::failure(code, proxy_operation, path_, why + outcome)));
+  return caf::make_mailbox_element(
+      nullptr, caf::make_message_id(), {},
+      client::make_error(client::failure(code, proxy_operation, setup_.path, why + outcome)));
 }
 
 /// One thread at a time sends, also what other threads add meanwhile.
@@ -197,8 +281,11 @@ void forwarder::drain(std::unique_lock<std::mutex>& lock, caf::execution_unit* u
   while (!outbox_.empty()) {
     auto batch = std::exchange(outbox_, {});
     lock.unlock();
-    for (auto& one : batch)
-      if (one.to) one.to->enqueue(std::move(one.message), unit);
+    for (auto& one : batch) {
+      if (!one.to) continue;
+      if (one.message->mid.is_async()) setup_.aliases->replace(one.message->sender, one.to->node());
+      one.to->enqueue(std::move(one.message), unit);
+    }
     batch.clear();
     lock.lock();
   }

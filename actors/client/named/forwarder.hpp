@@ -9,17 +9,29 @@
 #include <mutex>
 #include <unordered_map>
 
+#include "actors/client/named/actor_aliases.hpp"
+#include "actors/client/named/connector.hpp"
 #include "actors/client/named/logic/router.hpp"
 #include "actors/client/named/options.hpp"
 
 namespace troupe::named {
 
-class forwarder {
+struct proxy_setup {
+  std::string path{};
+  std::set<std::string> needs{};  ///< the signatures of a typed proxy
+  proxy_options options{};
+  connector peers;
+  std::shared_ptr<actor_aliases> aliases{};
+  std::function<void(const std::string&)> log{};
+  bool is_broadcast = false;
+  caf::actor_addr follower{};  ///< gets members_changed
+};
+
+class forwarder final : public link_owner, public std::enable_shared_from_this<forwarder> {
  public:
   using event = std::function<void(router&, std::int64_t now_ms, router_effects&)>;
 
-  forwarder(caf::actor_system&, router_settings, decltype(proxy_options::key),
-            std::function<void(const std::string&)> log);
+  forwarder(caf::actor_system&, proxy_setup);
 
   /// `controller` gets a tick_atom when the router needs one. `return_address` is the sender of all forwarded requests.
   void open(caf::actor controller, caf::actor return_address);
@@ -29,9 +41,12 @@ class forwarder {
   void on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr, caf::execution_unit*);
   void on_reply(caf::mailbox_element_ptr, caf::execution_unit*);
 
-  /// For the controller: passes an event to the router, and returns the dials and drops.
-  router_effects apply(const event&);
-  router_effects on_connected(link_number, const caf::actor&);
+  /// Passes an event to the router.
+  void apply(const event&);
+
+  void on_connected(link_number, const caf::actor&) override;
+  void on_broken(link_number, const std::string& why) override;
+  void on_stopping(link_number) override;
 
  private:
   /// Who gets the end of a request.
@@ -48,22 +63,24 @@ class forwarder {
   struct outgoing {
     caf::strong_actor_ptr to;  ///< empty: the message is dropped
     caf::mailbox_element_ptr message;
-    held finished{};  ///< Its actors must not be destroyed under the lock.
+    held finished{};             ///< Its actors must not be destroyed under the lock.
+    caf::actor former_target{};  ///< nor must this one
   };
 
+  router_settings settings_for_router();
   std::optional<std::string> key_of(caf::mailbox_element_ptr&) const;
   void carry_out(std::unique_lock<std::mutex>, router_effects&, caf::execution_unit*);
   void schedule_tick(std::int64_t time_ms);
   void forward(message_number, const caf::actor& target);
-  void fail(const router_effects::verdict&, router_effects&);
+  void forward_copy(message_number, const caf::actor& target);
+  void notify_follower(const std::vector<router_effects::member_change>&);
+  void finish(const router_effects::verdict&, router_effects&);
   void answer(held request, caf::mailbox_element_ptr reply);
   caf::mailbox_element_ptr error_message(std::int32_t code, const std::string& why) const;
   void drain(std::unique_lock<std::mutex>&, caf::execution_unit*);
 
   caf::actor_system& system_;
-  const std::string path_;
-  const decltype(proxy_options::key) key_;
-  const std::function<void(const std::string&)> log_;
+  const proxy_setup setup_;
 
   std::mutex mutex_;
   router router_;

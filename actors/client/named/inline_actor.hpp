@@ -1,5 +1,8 @@
 #pragma once
 /// An actor without a mailbox, like caf::actor_pool: its handler runs on the thread of each sender, so it must be thread-safe.
+///
+/// Its ID is random. Two processes may have the same node ID, and CAF then delivers the messages for one of them to the other. There a
+/// consecutive actor ID would belong to some actor, but a random one does not.
 
 #include <caf/actor.hpp>
 #include <caf/actor_config.hpp>
@@ -9,6 +12,8 @@
 #include <caf/monitorable_actor.hpp>
 #include <functional>
 
+#include "actors/client/named/node_identity.hpp"
+
 namespace troupe::named {
 
 class inline_actor final : public caf::monitorable_actor {
@@ -17,7 +22,7 @@ class inline_actor final : public caf::monitorable_actor {
 
   static caf::actor spawn(caf::actor_system& system, handler on_message) {
     caf::actor_config config;
-    return caf::make_actor<inline_actor, caf::actor>(system.next_actor_id(), system.node(), &system, config,
+    return caf::make_actor<inline_actor, caf::actor>(random_actor_id(), system.node(), &system, config,
                                                      std::move(on_message));
   }
   /// Notifies links and monitors. The handler still gets the messages that come later.

@@ -2,14 +2,13 @@
 /// A proxy is a handle, whose messages go straight to a forwarder, and a controller, which is on no message's way.
 ///
 /// The controller:
-/// Owns    the subscription to the path, and the monitors of the targets
-/// Takes   ticks, the results of dialers, the ends of targets
-/// Exits   with the handle, with its client, or by an exit message; the handle then ends too
+/// Owns    the subscription to the path
+/// Takes   ticks
+/// Exits   with the handle or the follower, with its client, or by an exit message; the handle then ends too
 
 #include <caf/actor.hpp>
-#include <set>
 
-#include "actors/client/named/options.hpp"
+#include "actors/client/named/forwarder.hpp"
 
 namespace troupe::named {
 
@@ -18,7 +17,8 @@ struct proxy_actors {
   caf::actor controller;
 };
 
-proxy_actors spawn_proxy(caf::actor_system&, const caf::actor& client, const std::string& path,
-                         std::set<std::string> needs, proxy_options, std::function<void(const std::string&)> log);
+proxy_actors spawn_proxy(caf::actor_system&, const caf::actor& client, proxy_setup);
+/// A controller without a handle, for `registry::follow`. It keeps the follower alive.
+caf::actor spawn_follower(caf::actor_system&, const caf::actor& client, proxy_setup, caf::actor follower);
 
 }  // namespace troupe::named

@@ -1,18 +1,24 @@
 #pragma once
-/// The one CAF port of a registry. The actor that is published there answers (get_atom, ID) with the actor that has this ID in its
-/// znode, or with an empty handle. Both sides of this exchange are here.
+/// The one CAF port of a registry. The actor that is published there takes the lookups of connectors.
+///
+///     connector -> port   request (join_atom, ID, ticket)   attaches a proxy to the actor that has this ID in its znode
+///                         request (get_atom, ID)            the lookup of release 0.8.0, which attaches nothing
+///     offer -> connector  reply (actor)                     empty if the process does not run the actor, or is stopping it
+///     offer -> connector  (leave_atom, ticket)              a planned stop: send nothing more, and detach
+///     connector -> offer  (leave_atom, ticket)              detaches the proxy
 
 #include <caf/actor.hpp>
 #include <map>
 #include <memory>
 #include <mutex>
 
+#include "actors/client/named/connector.hpp"
 #include "actors/client/named/logic/announcement.hpp"
 #include "actors/client/named/options.hpp"
 
 namespace troupe::named {
 
-/// The running actors by their IDs. It is shared memory, so that no message of another process can change it.
+/// The offers by the IDs in their znodes. It is shared memory, so that no message of another process can change it.
 class actor_table {
  public:
   void put(const std::string& id, const caf::actor&);
@@ -26,7 +32,7 @@ class actor_table {
 
 class reception {
  public:
-  reception(caf::actor_system&, const registry_options&);
+  reception(caf::actor_system&, const registry_options&, const connector&);
   ~reception();
   reception(const reception&) = delete;
   reception& operator=(const reception&) = delete;
@@ -41,8 +47,5 @@ class reception {
   std::uint16_t port_ = 0;
   endpoint address_;
 };
-
-/// Connects to an announced actor on a thread of its own. Sends (link, actor, reason) to `owner`; the actor is empty after a failure.
-void dial_actor(const caf::actor& owner, std::uint64_t link, const announcement&, std::chrono::milliseconds timeout);
 
 }  // namespace troupe::named

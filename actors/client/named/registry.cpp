@@ -7,6 +7,7 @@
 #include <stdexcept>
 
 #include "actors/client/core/longest_wait.hpp"
+#include "actors/client/local_receiver.hpp"
 #include "actors/client/named/offers.hpp"
 #include "actors/client/named/proxy_actor.hpp"
 #include "actors/client/recipes/logic/surroundings.hpp"
@@ -45,6 +46,25 @@ class living_actors : public std::enable_shared_from_this<living_actors> {
   std::map<caf::actor_id, caf::actor> actors_;
 };
 
+/// The members of services whose offers have ended with their client. The registry still has to stop them: CAF keeps an actor alive
+/// once another process has got its handle, and the actor system would wait for it forever.
+class orphaned_members {
+ public:
+  void add(caf::actor member) {
+    const std::lock_guard lock(mutex_);
+    members_.push_back(std::move(member));
+  }
+
+  void stop_all() {
+    const std::lock_guard lock(mutex_);
+    for (const auto& member : std::exchange(members_, {})) caf::anon_send_exit(member, caf::exit_reason::user_shutdown);
+  }
+
+ private:
+  std::mutex mutex_;
+  std::vector<caf::actor> members_;
+};
+
 void require_known_types(const std::string& path, const std::set<std::string>& signatures) {
   for (const auto& signature : signatures)
     if (signature.find("<invalid-type") != signature.npos)
@@ -55,6 +75,14 @@ void require_known_types(const std::string& path, const std::set<std::string>& s
 }  // namespace
 
 struct registry::implementation {
+  implementation(caf::actor_system& system, caf::actor client_actor, registry_options given)
+      : client(std::move(client_actor)),
+        options(std::move(given)),
+        aliases(std::make_shared<actor_aliases>(system)),
+        peers(system) {
+    if (!options.listen_host.empty()) port.emplace(system, options, peers.handle());
+  }
+
   /// The lines quote znodes, which anybody may have written.
   std::function<void(const std::string&)> log_for(const std::string& subject) const {
     return [log = options.log, subject](const std::string& line) {
@@ -68,57 +96,99 @@ struct registry::implementation {
     if (!port)
       throw std::invalid_argument("cannot offer the " + kind + " " + path +
                                   ": set registry_options::listen_host to an address that other processes can reach");
-    return {path,
-            {port->address(), recipes::random_token(), std::move(accepts)},
-            port->table(),
-            log_for(kind + " " + path)};
+    return {.path = path,
+            .entry = {.address = port->address(),
+                      .actor = recipes::random_token(),
+                      .accepts = std::move(accepts),
+                      .drains = true},
+            .table = port->table(),
+            .aliases = aliases,
+            .time_to_stop = client::capped(options.time_to_stop),
+            .log = log_for(kind + " " + path)};
+  }
+
+  proxy_setup make_proxy(std::string path, std::set<std::string> needs, proxy_options given) const {
+    path = recipes::checked_path(std::move(path));
+    require_known_types(path, needs);
+    const auto shortest = std::min({given.buffer_timeout, given.reply_timeout, given.connect_timeout});
+    if (given.max_messages == 0 || shortest.count() <= 0)
+      throw std::invalid_argument("the proxy for " + path + " needs max_messages and timeouts above 0");
+    return {.path = path,
+            .needs = std::move(needs),
+            .options = std::move(given),
+            .peers = peers.handle(),
+            .aliases = aliases,
+            .log = log_for("proxy " + path)};
+  }
+
+  caf::actor open(caf::actor_system& system, proxy_setup setup) const {
+    const auto spawned = spawn_proxy(system, client, std::move(setup));
+    proxies->add(spawned.controller);
+    return spawned.handle;
   }
 
   caf::actor client;
   registry_options options;
+  std::shared_ptr<actor_aliases> aliases;
+  connector_owner peers;
   std::optional<reception> port;
-  std::shared_ptr<living_actors> actors = std::make_shared<living_actors>();
+  std::shared_ptr<living_actors> offers = std::make_shared<living_actors>();
+  std::shared_ptr<living_actors> proxies = std::make_shared<living_actors>();
+  std::shared_ptr<orphaned_members> orphans = std::make_shared<orphaned_members>();
 };
 
-registry::registry(caf::actor_system& system, caf::actor client, registry_options options)
-    : system_(system), impl_(std::make_unique<implementation>()) {
+registry::registry(caf::actor_system& system, caf::actor client, registry_options options) : system_(system) {
   if (!system.has_middleman())
     throw std::invalid_argument(
-        "named actors need CAF's I/O module: call load<caf::io::middleman>() on the actor_system_config");
+        "named actors need CAF's I/O module: call troupe::named::prepare on the actor_system_config");
   if (!client) throw std::invalid_argument("named actors need a client actor, but the handle is empty");
-  impl_->client = std::move(client);
-  impl_->options = std::move(options);
-  if (!impl_->options.listen_host.empty()) impl_->port.emplace(system, impl_->options);
+  impl_ = std::make_unique<implementation>(system, std::move(client), std::move(options));
 }
 
+/// The offered actors may need the proxies for their last requests.
 registry::~registry() {
-  impl_->actors->stop_all(client::capped(impl_->options.time_to_stop) + std::chrono::seconds(2));
+  constexpr std::chrono::seconds margin{2};
+  impl_->offers->stop_all(2 * client::capped(impl_->options.time_to_stop) + margin);
+  impl_->orphans->stop_all();
+  impl_->proxies->stop_all(margin);
 }
 
 std::string registry::address() const { return impl_->port ? impl_->port->address().text() : std::string(); }
 
 caf::actor registry::offer_singleton(std::string path, signatures accepts, singleton_factory factory) {
   auto offered = impl_->make_offer("singleton", std::move(path), std::move(accepts));
-  return impl_->actors->add(
-      spawn_singleton(system_, impl_->client, std::move(offered), std::move(factory), impl_->options.time_to_stop));
+  return impl_->offers->add(
+      spawn_singleton(system_, impl_->client, std::move(offered), std::move(factory), impl_->options.on_blocked));
 }
 
-caf::actor registry::offer_service(std::string path, signatures accepts, caf::actor member) {
+caf::actor registry::offer_service(std::string path, signatures accepts, caf::actor member, service_options options) {
   if (!member) throw std::invalid_argument("cannot offer the service " + path + ": the actor handle is empty");
+  if (options.name.find_first_of("\r\n") != std::string::npos)
+    throw std::invalid_argument("cannot offer the service " + path + ": remove the line break from the name '" +
+                                printable(options.name) + "'");
   auto offered = impl_->make_offer("service", std::move(path), std::move(accepts));
-  return impl_->actors->add(spawn_service(system_, impl_->client, std::move(offered), std::move(member)));
+  offered.entry.name = std::move(options.name);
+  const auto on_orphan = [orphans = impl_->orphans](caf::actor orphan) { orphans->add(std::move(orphan)); };
+  return impl_->offers->add(spawn_service(system_, impl_->client, std::move(offered), std::move(member), on_orphan));
 }
 
 caf::actor registry::open_proxy(std::string path, signatures needs, proxy_options options) {
-  path = recipes::checked_path(std::move(path));
-  require_known_types(path, needs);
-  const auto shortest = std::min({options.buffer_timeout, options.reply_timeout, options.connect_timeout});
-  if (options.max_messages == 0 || shortest.count() <= 0)
-    throw std::invalid_argument("the proxy for " + path + " needs max_messages and timeouts above 0");
-  const auto spawned =
-      spawn_proxy(system_, impl_->client, path, std::move(needs), std::move(options), impl_->log_for("proxy " + path));
-  impl_->actors->add(spawned.controller);
-  return spawned.handle;
+  return impl_->open(system_, impl_->make_proxy(std::move(path), std::move(needs), std::move(options)));
+}
+
+caf::actor registry::open_broadcast(std::string path, signatures needs, proxy_options options) {
+  if (options.key) throw std::invalid_argument("the broadcast to " + path + " goes to all members, so it takes no key");
+  auto setup = impl_->make_proxy(std::move(path), std::move(needs), std::move(options));
+  setup.is_broadcast = true;
+  return impl_->open(system_, std::move(setup));
+}
+
+caf::actor registry::follow(std::string path, caf::actor who) {
+  if (!who) throw std::invalid_argument("cannot follow " + path + ": the actor handle is empty");
+  client::require_local(who);
+  auto setup = impl_->make_proxy(std::move(path), {}, {});
+  setup.follower = who.address();
+  return impl_->proxies->add(spawn_follower(system_, impl_->client, std::move(setup), std::move(who)));
 }
 
 }  // namespace troupe::named

@@ -1,7 +1,7 @@
 #pragma once
 /// The named actors of one process: the singletons and services that it offers, and its proxies for those of any process.
 ///
-/// The actor system must have loaded caf::io::middleman, and all types in the messages must be known to it (add_message_type).
+/// Call `prepare` on the configuration of the actor system, and register all types in the messages there (add_message_type).
 /// Methods may be called from any thread. They return at once, and throw std::invalid_argument for arguments that cannot work.
 
 #include <caf/actor.hpp>
@@ -16,12 +16,20 @@
 
 namespace troupe::named {
 
+/// Loads caf::io::middleman, gives the actor system a random node ID, and turns on heartbeats. Returns its argument.
+///
+/// CAF's own node ID is equal in containers that share a MAC address and a process ID, and such processes cannot reach the same peer.
+/// With the heartbeats, CAF closes each of its connections that is silent for four seconds. The registry keeps its own connections to
+/// processes without heartbeats alive.
+caf::actor_system_config& prepare(caf::actor_system_config&);
+
 class registry {
  public:
-  /// `client` is a client actor, which must outlive the registry. Throws std::runtime_error if the port cannot be opened.
+  /// `client` is a client actor, which should outlive the registry. Throws std::runtime_error if the port cannot be opened.
   registry(caf::actor_system&, caf::actor client, registry_options = {});
-  /// Stops the singletons, the registered members of services, and the proxies. It blocks until the znodes are gone, so that other
-  /// processes take over at once, but for at most two seconds more than `time_to_stop`.
+  /// A planned stop. All proxies stop sending to the singletons and the registered members of this registry. These actors answer their
+  /// requests, and then get an exit message. The proxies of this registry end last. It blocks until the znodes are gone, so that other
+  /// processes take over at once, but for at most four seconds more than twice `time_to_stop`.
   ~registry();
   registry(const registry&) = delete;
   registry& operator=(const registry&) = delete;
@@ -43,19 +51,35 @@ class registry {
 
   /// Registers an actor under `path` until it ends, also across new sessions.
   ///
-  /// Returns an actor that withdraws the member when it gets `recipes::stop`. After an exit message it also stops the member.
+  /// Returns an actor that withdraws the member when it gets `recipes::stop`, and replies once the member has answered the
+  /// requests of all proxies. After an exit message it also stops the member.
   template <class Handle>
-  caf::actor service(std::string path, const Handle& member) {
-    return offer_service(std::move(path), system_.message_types<Handle>(), caf::actor_cast<caf::actor>(member));
+  caf::actor service(std::string path, const Handle& member, service_options options = {}) {
+    return offer_service(std::move(path), system_.message_types<Handle>(), caf::actor_cast<caf::actor>(member),
+                         std::move(options));
   }
 
-  /// Returns a handle that forwards each message at most once to the singleton or a member of the service at `path`, in order for
-  /// each sender and target. Each request gets a reply or an error: see `may_have_been_delivered`. The proxy ends with an exit
-  /// message, with its last handle, or with the registry or its client.
+  /// Returns a handle that forwards each message at most once to the singleton or a member of the service at `path`. The messages of one
+  /// key are sent in order, and so are those without a key. Each request gets a reply or an error: see `may_have_been_delivered`.
+  /// The proxy ends with an exit message, with its last handle, or with the registry or its client.
   template <class Handle = caf::actor>
   Handle proxy(std::string path, proxy_options options = {}) {
     return caf::actor_cast<Handle>(open_proxy(std::move(path), system_.message_types<Handle>(), std::move(options)));
   }
+
+  /// Returns a proxy that sends each message to all members of the service at `path`, at most once and in order. Use `send`: the
+  /// members' answers go to the sender as ordinary messages, and a request fails with BADARGUMENTS.
+  template <class Handle = caf::actor>
+  Handle broadcast(std::string path, proxy_options options = {}) {
+    return caf::actor_cast<Handle>(
+        open_broadcast(std::move(path), system_.message_types<Handle>(), std::move(options)));
+  }
+
+  /// Sends `members_changed` to the local actor `who` for each member at `path` that is or becomes reachable, and for each such member
+  /// that stops, loses its registration or becomes unreachable.
+  ///
+  /// Returns an actor that ends with `who`, or when it gets `recipes::stop` or an exit message. It need not be kept.
+  caf::actor follow(std::string path, caf::actor who);
 
   /// The HOST:PORT that other processes connect to. It is empty without `listen_host`.
   std::string address() const;
@@ -63,8 +87,9 @@ class registry {
  private:
   using signatures = std::set<std::string>;
   caf::actor offer_singleton(std::string path, signatures, std::function<caf::actor(const leadership&)>);
-  caf::actor offer_service(std::string path, signatures, caf::actor member);
+  caf::actor offer_service(std::string path, signatures, caf::actor member, service_options);
   caf::actor open_proxy(std::string path, signatures, proxy_options);
+  caf::actor open_broadcast(std::string path, signatures, proxy_options);
 
   struct implementation;
   caf::actor_system& system_;

@@ -3,6 +3,8 @@
 ///
 ///     address=10.0.0.7:4242
 ///     actor=5f0c...
+///     drains=1
+///     name=printer-2
 ///     accepts=caf::replies_to<@str>::with<@i32>
 
 #include <optional>
@@ -19,6 +21,8 @@ struct announcement {
   /// Random, so that a stale znode never leads to another actor at a reused port.
   std::string actor{};
   std::set<std::string> accepts{};  ///< CAF's signatures of a typed actor
+  std::string name{};               ///< the stable name of a member of a service; may be empty
+  bool drains = false;              ///< The process lets proxies attach (attached_proxies.hpp). Release 0.8.0 does not.
   bool operator==(const announcement&) const = default;
 };
 

@@ -11,7 +11,8 @@ service_state::service_state(recipes::surroundings& out, std::string path, std::
               .data = std::move(data),
               .patience = {},
               .kind = recipes::lock_kind::semaphore,
-              .leases = SIZE_MAX}) {}
+              .leases = SIZE_MAX,
+              .inherit_acl = true}) {}
 
 void service_state::end(std::function<void()> then) {
   is_ending_ = true;

@@ -12,7 +12,8 @@ singleton_state::singleton_state(recipes::surroundings& out, host& owner, std::s
                                  std::chrono::milliseconds time_to_stop)
     : out_(out),
       host_(owner),
-      settings_{.path = std::move(path), .data = std::move(data), .kind = recipes::lock_kind::candidate},
+      settings_{
+          .path = std::move(path), .data = std::move(data), .kind = recipes::lock_kind::candidate, .inherit_acl = true},
       time_to_stop_(time_to_stop) {}
 
 void singleton_state::on_session(const client::session_event& event) {
@@ -35,7 +36,7 @@ void singleton_state::on_actor_ended() {
 void singleton_state::end(std::function<void()> then) {
   is_ending_ = true;
   on_end_ = std::move(then);
-  if (runs_) return stop_actor(stop_mode::after_mailbox);
+  if (runs_) return host_.drain_proxies([this] { stop_actor(stop_mode::after_mailbox); });
   line_ ? line_->leave() : proceed();
 }
 
@@ -63,9 +64,13 @@ void singleton_state::stop_actor(stop_mode mode) {
   host_.stop_actor(mode);
   if (std::exchange(is_stopping_, true)) return;
   out_.forget(timer_);
-  timer_ = out_.after(time_to_stop_, [this] {
-    host_.stop_actor(stop_mode::kill);
-    on_actor_ended();
+  timer_ = out_.after(time_to_stop_, [this] { kill_actor(); });
+}
+
+void singleton_state::kill_actor() {
+  host_.stop_actor(stop_mode::kill);
+  timer_ = out_.after(time_to_die, [this] {
+    if (host_.abandon_actor()) on_actor_ended();
   });
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "schema/parent_acl.hpp"
+
 namespace troupe::recipes {
 
 namespace {
@@ -43,6 +45,7 @@ void contender::leave() {
 void contender::begin() {
   if (too_patient_) return refuse(static_cast<std::int32_t>(zk::err::bad_arguments));
   prefixes_ = entry_prefixes(settings_.kind, out_.token());
+  inherits_acl_ = settings_.inherit_acl;
   create_entry();
 }
 
@@ -52,8 +55,9 @@ void contender::create_entry() {
   znodes_.clear();
   std::vector<client::create> all;
   all.reserve(prefixes_.size());
+  const auto acl = inherits_acl_ ? parent_acl_request() : zk::acl_list{};
   for (const auto& prefix : prefixes_)
-    all.push_back({child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential});
+    all.push_back({child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential, acl});
   znode_owner_.create(all, current(std::bind_front(&contender::on_created, this)));
 }
 
@@ -65,6 +69,10 @@ void contender::on_created(std::int32_t error, const std::vector<client::created
     owner_ = results.front().stat.ephemeral_owner;
     // Through a mirror, ZooKeeper's reply to a multi may lack the stat.
     return fencing_ != 0 ? entered() : read_entry();
+  }
+  if (error == static_cast<std::int32_t>(zk::err::invalid_acl) && std::exchange(inherits_acl_, false)) {
+    create_entry();
+    return port_.acl_not_inherited();
   }
   switch (fate_of(error)) {
     case fate::unknown:
@@ -115,6 +123,8 @@ void contender::read_entry() {
 void contender::entered() {
   if (session_ && owner_ != session_) return start_over();  // it goes with the session that made it
   if (!wanted_) return remove_entry();
+  // Nothing blocks a lease of a semaphore without a limit, and its list of entries may be long.
+  if (settings_.leases == SIZE_MAX) return hold(fencing_);
   look();
 }
 
@@ -152,6 +162,7 @@ void contender::probe_later(const std::string& blocker, std::chrono::millisecond
     out_.ask(client::exists{blocker}, [this, blocker, round = round_](const answer& a) {
       if (round != round_) return;
       if (a.ok() && !a.as<client::existing>().stat) return look();
+      if (a.ok() && inherits_acl_) return;
       probe_later(blocker, a.ok() ? long_probe_interval : short_probe_interval);
     });
   });

@@ -42,6 +42,9 @@ class contender {
     std::shared_ptr<std::atomic<bool>> held_flag{};
     /// Creates a missing `path` as a container, which the ensemble deletes after its last entry, with its data and ACL.
     bool container = false;
+    /// The entry gets the ACL of `path` instead of the client's `default_acl`. All contenders must agree on this. A waiter can then
+    /// read the entry before it, so it stops polling that entry after one successful read.
+    bool inherit_acl = false;
   };
   /// Called back last in an event: it may call the contender.
   class port {
@@ -53,6 +56,8 @@ class contender {
     virtual void left() = 0;
     /// The attempt has failed. Unless the contender is `out`, it goes on deleting its entry, and `left` or another refusal follows.
     virtual void refused(std::int32_t code) = 0;
+    /// The node does not support `inherit_acl`, so the entry gets the client's `default_acl`.
+    virtual void acl_not_inherited() {}
 
    protected:
     ~port() = default;
@@ -119,6 +124,7 @@ class contender {
   const settings settings_;
   znode_owner znode_owner_;
   bool only_if_free_ = false;
+  bool inherits_acl_ = false;  ///< false after the node has refused `inherit_acl` for the present entry
   state state_ = state::out;
   bool wanted_ = false, connected_ = true, too_patient_ = false;
   std::int32_t refusal_ = 0;  ///< why we leave, to be told instead of `left`; 0: we were told to, or lost it

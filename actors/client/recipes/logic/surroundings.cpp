@@ -23,7 +23,7 @@ std::string checked_path(std::string path) {
 }
 
 surroundings::number watch_readable(surroundings& out, const std::string& path, client::scope where,
-                                    const std::function<void(const happening&)>& handler) {
+                                    const std::function<void(const happening&)>& handler, bool with_data) {
   // The read goes first, so its answer precedes the first event.
   const auto starting = std::make_shared<surroundings::number>();
   out.ask(client::exists{path}, [&out, starting, handler](const answer& reply) {
@@ -31,7 +31,7 @@ surroundings::number watch_readable(surroundings& out, const std::string& path, 
     out.end_watch(*starting);
     handler(reply.code);
   });
-  *starting = out.watch(path, where, 0, true, [starting, handler](const happening& event) {
+  *starting = out.watch(path, where, 0, with_data, [starting, handler](const happening& event) {
     *starting = 0;
     handler(event);
   });

@@ -120,6 +120,6 @@ void ensure_path(surroundings&, std::string path, std::function<void(std::int32_
 
 /// Subscribes to the state and the changes of `path`. A plain subscription shows an unreadable znode as missing; this one fails with NOAUTH.
 surroundings::number watch_readable(surroundings&, const std::string& path, client::scope,
-                                    const std::function<void(const happening&)>&);
+                                    const std::function<void(const happening&)>&, bool with_data = true);
 
 }  // namespace troupe::recipes

@@ -1,7 +1,10 @@
 #include <doctest/doctest.h>
 
+#include <list>
+
 #include "actors/client/named/logic/service_state.hpp"
 #include "actors/client/named/logic/singleton_state.hpp"
+#include "schema/parent_acl.hpp"
 #include "tests/actors/client/recipes/fake_ensemble.hpp"
 
 namespace troupe::named {
@@ -27,8 +30,13 @@ struct candidate_host final : singleton_state::host {
   void stop_actor(stop_mode mode) override {
     CHECK(runs);
     stops.push_back(mode);
-    if (mode == stop_mode::kill) runs = false;
-    if (!hangs && mode != stop_mode::kill) zk.after(std::chrono::milliseconds(1), [this] { end_actor(); });
+    if (!hangs) zk.after(std::chrono::milliseconds(1), [this] { end_actor(); });
+  }
+  void drain_proxies(std::function<void()> then) override { then(); }
+  bool abandon_actor() override {
+    ++times_blocked;
+    runs = waits;
+    return !waits;
   }
   void on_refusal(std::int32_t) override { ++refusals; }
   void end_actor() {
@@ -39,6 +47,8 @@ struct candidate_host final : singleton_state::host {
   singleton_state state;
   bool runs = false;
   bool hangs = false;
+  bool waits = false;
+  int times_blocked = 0;
   bool factory_fails = false;
   int starts = 0;
   int refusals = 0;
@@ -84,6 +94,43 @@ TEST_CASE("a singleton in doubt is stopped, and keeps its successor out until it
   first.zk.suffer(fault::long_outage);
   REQUIRE(run_until(ensemble, [&] { return second.runs; }));
   CHECK(first.stops == std::vector{stop_mode::at_once, stop_mode::kill});
+}
+
+TEST_CASE("a host that waits for its blocked singleton keeps the successor out") {
+  fake_ensemble ensemble(1);
+  candidate_host first(ensemble);
+  REQUIRE(run_until(ensemble, [&] { return first.runs; }));
+  candidate_host second(ensemble);
+  first.hangs = true;
+  first.waits = true;
+  first.state.end([] {});
+  CHECK_FALSE(run_until(ensemble, [&] { return second.runs; }));
+  CHECK(first.times_blocked == 1);
+  first.end_actor();
+  CHECK(run_until(ensemble, [&] { return second.runs; }));
+}
+
+TEST_CASE("idle members and candidates send no requests") {
+  fake_ensemble ensemble(1);
+  candidate_host first(ensemble);
+  candidate_host second(ensemble);
+  fake_client zk(ensemble);
+  std::list<service_state> members;
+  for (int i = 0; i < 3; ++i) members.emplace_back(zk, "/m", "", [](std::int32_t) {}).start();
+  run_until(ensemble, [] { return false; });
+  CHECK(ensemble.children_of("/m").size() == 3);
+  CHECK_FALSE(ensemble.step());
+}
+
+TEST_CASE("an entry asks for the ACL of its parent, and reports a node that cannot copy it") {
+  fake_ensemble ensemble(1);
+  ensemble.refuses = [](const recipes::client_request& request) {
+    const auto* create = std::get_if<client::create>(&request);
+    return create != nullptr && requests_parent_acl(create->acl) ? static_cast<std::int32_t>(zk::err::invalid_acl) : 0;
+  };
+  candidate_host one(ensemble);
+  REQUIRE(run_until(ensemble, [&] { return one.runs; }));
+  CHECK(one.refusals == 1);
 }
 
 TEST_CASE("a candidate that ends stops its actor before it deletes its entry") {

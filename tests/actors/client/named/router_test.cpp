@@ -10,9 +10,14 @@ struct router_fixture {
     return to_text({{"host-" + actor, 1}, actor, std::move(accepts)});
   }
   void publish(const std::map<std::string, std::string>& children) {
-    recipes::mirror::contents znodes{{"/p", {}}};
-    for (const auto& [name, data] : children) znodes["/p/" + name].data = data;
-    logic.on_znodes(now, znodes, fx);
+    entry_changes changes{.is_singleton = is_singleton};
+    for (const auto& [name, data] : published)
+      if (!children.contains(name) || children.at(name) != data) changes.removed.push_back("/p/" + name);
+    for (const auto& [name, data] : children)
+      if (!published.contains(name) || published.at(name) != data)
+        changes.added.push_back({"/p/" + name, data, ++zxid});
+    published = children;
+    logic.on_entries(now, changes, fx);
   }
   void connect_all() {
     for (const auto& dial : std::exchange(fx.dials, {})) {
@@ -38,11 +43,26 @@ struct router_fixture {
     return std::exchange(fx.verdicts, {}).front();
   }
   link_number route(const std::optional<std::string>& key = {}) {
-    REQUIRE(logic.on_reply(request(key)));
+    REQUIRE(logic.on_reply(now, request(key), fx));
     return only_verdict().link;
   }
+  std::string key_of(const std::string& actor) {
+    std::string key;
+    while (route(key) != links.at(actor)) key += "x";
+    return key;
+  }
 
-  router logic{{.path = "/p", .needs = {"sell"}, .max_messages = 3, .buffer_ms = 5'000, .reply_ms = 8'000}};
+  std::string signature = "sell";  ///< of the next messages
+  router logic{{.path = "/p",
+                .needs = {"sell", "swap"},
+                .max_messages = 3,
+                .buffer_ms = 5'000,
+                .reply_ms = 8'000,
+                .has_heartbeats = false,
+                .matches = [this](message_number, const std::string& asked) { return asked == signature; }}};
+  std::map<std::string, std::string> published;
+  bool is_singleton = false;
+  zxid_t zxid = 0;
   router_effects fx;
   std::map<std::string, link_number> links;
   std::int64_t now = 0;
@@ -52,7 +72,8 @@ struct router_fixture {
 TEST_CASE_FIXTURE(router_fixture, "messages wait for the first candidate up to the limit, and leave in order") {
   for (int i = 0; i < 4; ++i) request();
   CHECK(only_verdict().code == client::code::too_many);
-  publish({{"z__lock__0000000001", entry_of("a")}, {"y__lock__0000000002", entry_of("b")}});
+  is_singleton = true;
+  publish({{"a", entry_of("a")}});
   REQUIRE(fx.dials.size() == 1);
   connect_all();
   REQUIRE(fx.verdicts.size() == 3);
@@ -73,8 +94,8 @@ TEST_CASE_FIXTURE(router_fixture, "a sent request fails with a broken connection
   pass(10);
   connect_all();
   CHECK(only_verdict().message == next);
-  CHECK_FALSE(logic.on_reply(sent));
-  CHECK(logic.on_reply(next));
+  CHECK_FALSE(logic.on_reply(now, sent, fx));
+  CHECK(logic.on_reply(now, next, fx));
 }
 
 TEST_CASE_FIXTURE(router_fixture, "a message for an unreachable actor fails as undelivered, and names the address") {
@@ -102,6 +123,10 @@ TEST_CASE_FIXTURE(router_fixture, "an unanswered request ends at its deadline, o
     publish({});
     time_ms = router::reply_grace_ms;
   }
+  SUBCASE("withdrawn") {
+    publish({});
+    logic.on_stopping(now, links.at("a"), fx);
+  }
   pass(time_ms - 1);
   CHECK(fx.verdicts.empty());
   pass(1);
@@ -120,7 +145,7 @@ TEST_CASE_FIXTURE(router_fixture, "a wrong interface or a malformed entry fails 
   publish({{"a", ""}, {"b", "later=1\r\naddress=h:1\r\nactor=b\r\naccepts=sell\r\n"}});
   connect_all();
   CHECK(route() == links.at("b"));
-  CHECK(fx.notes.size() == 2);
+  CHECK(fx.notes.size() == 5);
 }
 
 TEST_CASE_FIXTURE(router_fixture, "a service gets messages in turn, and a key moves only when its member leaves") {
@@ -142,30 +167,101 @@ TEST_CASE_FIXTURE(router_fixture, "a service gets messages in turn, and a key mo
   CHECK(fx.verdicts.empty());
 }
 
-TEST_CASE_FIXTURE(router_fixture,
-                  "a message whose member has left goes to another one, unless it would arrive out of order") {
+TEST_CASE_FIXTURE(router_fixture, "a key moves after its open requests, and the stopping member is then released") {
   publish({{"a", entry_of("a")}, {"b", entry_of("b")}});
   connect_all();
-  std::string key;
-  while (route(key) != links.at("b")) key += "x";
-  logic.on_broken(now, links.at("b"), "reset", fx);
+  const auto key = key_of("b");
+  const auto open = request(key);
+  only_verdict();
+  logic.on_stopping(now, links.at("b"), fx);
   request(key);
-  request();
+  CHECK(route() == links.at("a"));
+  CHECK(fx.drops.empty());
+  REQUIRE(logic.on_reply(now, open, fx));
   CHECK(only_verdict().link == links.at("a"));
-  request(key);
-  publish({{"a", entry_of("a")}});
-  REQUIRE(fx.verdicts.size() == 2);
-  CHECK(fx.verdicts[0].code == client::code::cancelled);
-  CHECK(fx.verdicts[1].link == links.at("a"));
+  CHECK(fx.drops == std::vector{links.at("b")});
 }
 
-TEST_CASE_FIXTURE(router_fixture, "the number of dials is limited, and closing ends every request") {
-  std::map<std::string, std::string> members;
-  for (std::size_t i = 0; i <= router::max_dials; ++i) members[std::to_string(i)] = entry_of(std::to_string(i));
-  publish(members);
-  CHECK(fx.dials.size() == router::max_dials);
+TEST_CASE_FIXTURE(router_fixture, "a member gets the keys of the last member with its name") {
+  const auto named = [](const std::string& actor, const std::string& name) {
+    return entry_of(actor) + "name=" + name + "\n";
+  };
+  publish({{"a", named("a", "zero")}, {"b", named("b", "one")}});
   connect_all();
-  CHECK(fx.dials.size() == 1);
+  std::map<std::string, bool> was_at_b;
+  for (int i = 0; i < 100; ++i) was_at_b[std::to_string(i)] = route(std::to_string(i)) == links.at("b");
+  publish({{"a", named("a", "zero")}, {"a2", named("c", "one")}, {"b", named("b", "one")}});
+  connect_all();
+  for (const auto& [key, at_b] : was_at_b) CHECK(route(key) == links.at(at_b ? "b" : "a"));
+  publish({{"a", named("a", "zero")}, {"a2", named("c", "one")}});
+  for (const auto& [key, at_b] : was_at_b) CHECK(route(key) == links.at(at_b ? "c" : "a"));
+}
+
+TEST_CASE_FIXTURE(router_fixture, "the first messages are spread, and wait only briefly for a silent member") {
+  for (int i = 0; i < 2; ++i) request();
+  publish({{"a", entry_of("a")}, {"b", entry_of("b")}, {"c", entry_of("c")}});
+  SUBCASE("all answer") { connect_all(); }
+  SUBCASE("one is silent") {
+    fx.dials.pop_back();
+    connect_all();
+    CHECK(fx.verdicts.empty());
+    pass(member_table::spread_wait_ms);
+  }
+  REQUIRE(fx.verdicts.size() == 2);
+  CHECK(fx.verdicts[0].link != fx.verdicts[1].link);
+}
+
+TEST_CASE_FIXTURE(router_fixture, "a member at max_messages blocks no other member") {
+  publish({{"a", entry_of("a")}, {"b", entry_of("b")}});
+  connect_all();
+  const auto stuck = key_of("a");
+  const auto healthy = key_of("b");
+  SUBCASE("it does not reply") {}
+  SUBCASE("it is unreachable") { logic.on_broken(now, links.at("a"), "reset", fx); }
+  for (int i = 0; i < 3; ++i) request(stuck);
+  fx.verdicts.clear();
+  request(stuck);
+  CHECK(only_verdict().code == client::code::too_many);
+  CHECK(route(healthy) == links.at("b"));
+  CHECK(route() == links.at("b"));
+  CHECK(route() == links.at("b"));
+}
+
+TEST_CASE_FIXTURE(router_fixture, "a new message of an interface goes only to members that have it") {
+  publish({{"a", entry_of("a")}});
+  connect_all();
+  CHECK(route() == links.at("a"));
+  signature = "swap";
+  request();
+  CHECK(only_verdict().why.ends_with("it lacks swap"));
+  publish({{"a", entry_of("a")}, {"b", entry_of("b", {"sell", "swap"})}});
+  connect_all();
+  CHECK(route() == links.at("b"));
+  CHECK(route() == links.at("b"));
+}
+
+TEST_CASE_FIXTURE(router_fixture, "a broadcast reaches each member once, and waits only for the unreachable one") {
+  logic.on_broadcast(now, 1, fx);
+  publish({{"a", entry_of("a")}, {"b", entry_of("b")}});
+  const auto late = fx.dials.back();
+  fx.dials.pop_back();
+  connect_all();
+  CHECK(only_verdict().link == links.at("a"));
+  SUBCASE("it answers") {
+    logic.on_connected(now, late.link, fx);
+    REQUIRE(fx.verdicts.size() == 2);
+    CHECK(fx.verdicts[0].link == late.link);
+    CHECK(fx.verdicts[1].code == 0);
+  }
+  SUBCASE("it stays away") {
+    pass(5'000);
+    CHECK(only_verdict().why.ends_with("host-b:1 has not answered"));
+  }
+}
+
+TEST_CASE_FIXTURE(router_fixture, "closing ends every request") {
+  publish({{"a", entry_of("a")}});
+  connect_all();
   request();
   only_verdict();
   publish({});
@@ -174,6 +270,7 @@ TEST_CASE_FIXTURE(router_fixture, "the number of dials is limited, and closing e
   REQUIRE(fx.verdicts.size() == 2);
   CHECK(fx.verdicts[0].code == client::code::connection_loss);
   CHECK(fx.verdicts[1].code == client::code::closed);
+  CHECK(fx.drops == std::vector{links.at("a")});
 }
 
 }  // namespace

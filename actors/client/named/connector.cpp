@@ -1,0 +1,292 @@
+#include "actors/client/named/connector.hpp"
+
+#include <fcntl.h>
+
+#include <caf/event_based_actor.hpp>
+#include <caf/io/basp_broker.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/io/scribe.hpp>
+#include <caf/send.hpp>
+
+#include "actors/client/named/inline_actor.hpp"
+#include "actors/client/named/tcp_dialer.hpp"
+
+namespace troupe::named {
+
+class connector_actor;
+
+/// The only message of the connector. Each further type would cost seconds of compile time.
+struct connector_task {
+  std::function<void(connector_actor&)> run;
+};
+
+}  // namespace troupe::named
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::named::connector_task)
+
+namespace troupe::named {
+
+namespace {
+
+caf::mailbox_element_ptr task_message(std::function<void(connector_actor&)> run) {
+  return caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, connector_task{std::move(run)});
+}
+
+void post(const caf::actor_addr& receiver, std::function<void(connector_actor&)> run) {
+  if (const auto alive = caf::actor_cast<caf::strong_actor_ptr>(receiver))
+    alive->enqueue(task_message(std::move(run)), nullptr);
+}
+
+}  // namespace
+
+class connector_actor final : public caf::event_based_actor {
+ public:
+  connector_actor(caf::actor_config& config, std::unique_ptr<tcp_dialer> dialer)
+      : event_based_actor(config), dialer_(std::move(dialer)) {}
+  const char* name() const override { return "troupe connector"; }
+
+  caf::behavior make_behavior() override {
+    broker_ = system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
+    return_address_ = inline_actor::spawn(
+        system(), [self = address()](inline_actor&, caf::mailbox_element_ptr element, caf::execution_unit*) {
+          post(self, [from = element->sender, id = element->mid, content = element->move_content_to_message()](
+                         connector_actor& owner) { owner.on_remote_message(from, id, content); });
+        });
+    set_down_handler([this](caf::down_msg& down) { on_down(down.source); });
+    set_error_handler([](caf::error&) {});
+    return {[this](const connector_task& task) { task.run(*this); }};
+  }
+
+  void on_exit() override {
+    dialer_.reset();
+    for (const auto& [target, tickets] : std::exchange(tickets_by_target_, {})) demonitor(target);
+    for (const auto& [address, process] : std::exchange(peers_, {})) demonitor(process.receptionist.address());
+    attachments_.clear();
+    broker_ = nullptr;
+    if (return_address_) inline_actor::end(std::exchange(return_address_, nullptr), {});
+  }
+
+  void dial(std::shared_ptr<link_owner> owner, link_number link, announcement to, std::chrono::milliseconds timeout) {
+    const auto number = ++last_ticket_;
+    const auto where = to.address;
+    tickets_by_link_[{owner.get(), link}] = number;
+    attachments_[number] = {.owner = std::move(owner), .link = link, .to = std::move(to), .timeout = timeout};
+    const auto [found, is_new] = peers_.try_emplace(where.text());
+    found->second.dialing.insert(number);
+    if (found->second.receptionist) return look_up(number, found->second.receptionist);
+    if (!is_new) return;
+    dialer_->dial(where, timeout, [self = address(), where, timeout](unique_fd socket, const std::string& why) {
+      post(self, [=, socket = std::make_shared<unique_fd>(std::move(socket))](connector_actor& connector) {
+        *socket ? connector.shake_hands(where, socket, timeout) : connector.fail_peer(where.text(), why);
+      });
+    });
+  }
+
+  void drop(const link_owner* owner, link_number link) {
+    const auto found = tickets_by_link_.find({owner, link});
+    if (found != tickets_by_link_.end()) forget(found->second);
+  }
+
+  void keep_alive(const caf::node_id& peer) {
+    if (peer == node() || is_prepared(peer) || !closes_silent_connections(system())) return;
+    if (pinged_.insert(peer).second) ping_later(peer);
+  }
+
+ private:
+  using ticket = std::uint64_t;
+
+  struct attachment {
+    std::shared_ptr<link_owner> owner{};
+    link_number link = 0;
+    announcement to{};
+    std::chrono::milliseconds timeout{0};
+    caf::actor target{};            ///< empty until the lookup is answered
+    caf::strong_actor_ptr offer{};  ///< takes the detach message; empty for a process of release 0.8.0
+  };
+  struct peer_process {
+    caf::actor receptionist{};  ///< empty until the handshake is complete
+    std::set<ticket> dialing{};
+  };
+
+  /// CAF gets a duplicate of the socket, so that a handshake without an answer can be ended here.
+  void shake_hands(const endpoint& where, const std::shared_ptr<unique_fd>& socket, std::chrono::milliseconds timeout) {
+    const int duplicate = ::fcntl(socket->get(), F_DUPFD_CLOEXEC, 0);
+    if (duplicate < 0) return fail_peer(where.text(), std::generic_category().message(errno));
+    request(broker_, timeout, caf::connect_atom::value, system().middleman().backend().new_scribe(duplicate),
+            where.port)
+        .then(
+            [this, where](const caf::node_id& peer, const caf::strong_actor_ptr& published,
+                          const std::set<std::string>&) {
+              on_handshake(where.text(), peer, caf::actor_cast<caf::actor>(published));
+            },
+            [this, where, socket](const caf::error& error) {
+              ::shutdown(socket->get(), SHUT_RDWR);
+              fail_peer(where.text(), "no handshake of CAF: " + system().render(error));
+            });
+  }
+
+  void on_handshake(const std::string& where, const caf::node_id& peer, const caf::actor& published) {
+    // With this process's own node ID, CAF has returned whichever local actor has the ID of the published one.
+    const bool is_own_node = peer == node();
+    if (!published || (is_own_node && !is_random_actor_id(published.id())))
+      return fail_peer(where, "no registry is published at this port" + advice_for(peer));
+    keep_alive(peer);
+    monitor(published);
+    auto& process = peers_.at(where);
+    process.receptionist = published;
+    for (const auto number : process.dialing) look_up(number, published);
+  }
+
+  void look_up(ticket number, const caf::actor& receptionist) {
+    const auto& wanted = attachments_.at(number);
+    auto lookup = wanted.to.drains ? caf::make_message(caf::join_atom::value, wanted.to.actor, number)
+                                   : caf::make_message(caf::get_atom::value, wanted.to.actor);
+    send_from_return_address(receptionist, caf::make_message_id(number), std::move(lookup));
+    after(wanted.timeout, [number](connector_actor& self) { self.on_lookup_timeout(number); });
+  }
+
+  /// The address may lead to another process by now, so the next dial opens a new connection.
+  void on_lookup_timeout(ticket number) {
+    const auto found = attachments_.find(number);
+    if (found == attachments_.end() || found->second.target) return;
+    const auto where = found->second.to.address.text();
+    fail_peer(where,
+              "no answer of a registry within connect_timeout" + advice_for(peers_.at(where).receptionist.node()));
+  }
+
+  void on_remote_message(const caf::strong_actor_ptr& sender, caf::message_id id, const caf::message& content) {
+    if (id.is_response()) return on_lookup_reply(id.request_id().integer_value(), sender, content);
+    if (!content.match_elements<caf::leave_atom, ticket>()) return;
+    const auto number = content.get_as<ticket>(1);
+    const auto found = attachments_.find(number);
+    if (found == attachments_.end()) return send_detach(sender, number);
+    found->second.owner->on_stopping(found->second.link);
+  }
+
+  void on_lookup_reply(ticket number, const caf::strong_actor_ptr& sender, const caf::message& content) {
+    const auto target = content.match_elements<caf::actor>() ? content.get_as<caf::actor>(0) : caf::actor{};
+    const auto found = attachments_.find(number);
+    if (found == attachments_.end()) {
+      // The dial has timed out, or was dropped. Only an offer has attached it: the receptionist of release 0.8.0 ignores this.
+      if (target) send_detach(sender, number);
+      return;
+    }
+    auto& made = found->second;
+    if (made.target) return;
+    auto& process = peers_.at(made.to.address.text());
+    if (!target) return fail(number, "the process does not run this actor" + advice_for(process.receptionist.node()));
+    process.dialing.erase(number);
+    made.target = target;
+    if (made.to.drains) made.offer = sender;
+    auto& tickets = tickets_by_target_[target.address()];
+    if (tickets.empty()) monitor(target);
+    tickets.insert(number);
+    made.owner->on_connected(made.link, target);
+  }
+
+  void on_down(const caf::actor_addr& ended) {
+    if (const auto found = tickets_by_target_.find(ended); found != tickets_by_target_.end()) {
+      const auto tickets = found->second;
+      for (const auto number : tickets) fail(number, "the actor has ended, or the connection is lost");
+    }
+    for (auto next = peers_.begin(); next != peers_.end();) {
+      const auto& [where, process] = *next++;
+      if (process.receptionist && process.receptionist.address() == ended)
+        fail_peer(std::string(where), "the connection was closed" + advice_for(ended.node()));
+    }
+  }
+
+  void fail_peer(const std::string& where, const std::string& why) {
+    const auto process = std::move(peers_.extract(where).mapped());
+    for (const auto number : process.dialing) fail(number, why);
+    // Two addresses may lead to one receptionist, and `demonitor` removes both monitors.
+    const auto is_shared = [&](const auto& other) { return other.second.receptionist == process.receptionist; };
+    if (std::ranges::none_of(peers_, is_shared)) demonitor(process.receptionist.address());
+  }
+
+  void fail(ticket number, const std::string& why) {
+    const auto failed = forget(number);
+    failed.owner->on_broken(failed.link, why);
+  }
+
+  attachment forget(ticket number) {
+    auto gone = std::move(attachments_.extract(number).mapped());
+    tickets_by_link_.erase({gone.owner.get(), gone.link});
+    if (const auto process = peers_.find(gone.to.address.text()); process != peers_.end())
+      process->second.dialing.erase(number);
+    if (!gone.target) return gone;
+    send_detach(gone.offer, number);
+    const auto tickets = tickets_by_target_.find(gone.target.address());
+    tickets->second.erase(number);
+    if (tickets->second.empty()) {
+      tickets_by_target_.erase(tickets);
+      demonitor(gone.target.address());
+    }
+    return gone;
+  }
+
+  void send_detach(const caf::strong_actor_ptr& offer, ticket number) {
+    send_from_return_address(caf::actor_cast<caf::actor>(offer), caf::make_message_id(),
+                             caf::make_message(caf::leave_atom::value, number));
+  }
+
+  /// The other process has no actor with this name, so its I/O thread answers with an error, even if all its workers are busy.
+  void ping(const caf::node_id& peer) {
+    send_from_return_address(
+        broker_, caf::make_message_id(++last_ticket_),
+        caf::make_message(caf::forward_atom::value, peer, caf::atom("TroupePing"), caf::message{}));
+    request(broker_, caf::infinite, caf::get_atom::value, peer)
+        .then([this](const caf::node_id& asked, const std::string&, std::uint16_t port) {
+          if (port != 0) return ping_later(asked);
+          pinged_.erase(asked);
+        });
+  }
+
+  void ping_later(const caf::node_id& peer) {
+    after(std::chrono::milliseconds(500), [peer](connector_actor& self) { self.ping(peer); });
+  }
+
+  void send_from_return_address(const caf::actor& to, caf::message_id id, caf::message content) {
+    if (to) to->enqueue(caf::actor_cast<caf::strong_actor_ptr>(return_address_), id, std::move(content), context());
+  }
+
+  void after(std::chrono::milliseconds delay, std::function<void(connector_actor&)> run) {
+    clock().schedule_message(clock().now() + delay, caf::strong_actor_ptr(ctrl()), task_message(std::move(run)));
+  }
+
+  std::string advice_for(const caf::node_id& peer) const {
+    return is_prepared(peer) && is_prepared(node()) ? "" : node_id_advice;
+  }
+
+  std::unique_ptr<tcp_dialer> dialer_;
+  caf::actor broker_;
+  caf::actor return_address_;  ///< Other processes see this actor, because its ID is random.
+  ticket last_ticket_ = 0;
+  std::map<ticket, attachment> attachments_;
+  std::map<std::pair<const link_owner*, link_number>, ticket> tickets_by_link_;
+  std::map<caf::actor_addr, std::set<ticket>> tickets_by_target_;
+  std::map<std::string, peer_process> peers_;  ///< by HOST:PORT
+  std::set<caf::node_id> pinged_;
+};
+
+caf::mailbox_element_ptr connector::dial(std::shared_ptr<link_owner> owner, link_number link, announcement to,
+                                         std::chrono::milliseconds timeout) {
+  return task_message([owner = std::move(owner), link, to = std::move(to), timeout](connector_actor& self) {
+    self.dial(owner, link, to, timeout);
+  });
+}
+
+caf::mailbox_element_ptr connector::drop(std::shared_ptr<link_owner> owner, link_number link) {
+  return task_message([owner = std::move(owner), link](connector_actor& self) { self.drop(owner.get(), link); });
+}
+
+void connector::keep_alive(const caf::node_id& peer) const {
+  receiver_->enqueue(task_message([peer](connector_actor& self) { self.keep_alive(peer); }), nullptr);
+}
+
+connector_owner::connector_owner(caf::actor_system& system)
+    : handle_(caf::actor_cast<caf::strong_actor_ptr>(system.spawn<connector_actor>(std::make_unique<tcp_dialer>()))) {}
+
+connector_owner::~connector_owner() { caf::anon_send_exit(handle_.receiver(), caf::exit_reason::user_shutdown); }
+
+}  // namespace troupe::named

@@ -1,0 +1,19 @@
+#pragma once
+/// What `prepare` changes in an actor system, and how the rest of the library recognizes it.
+
+#include <caf/fwd.hpp>
+
+namespace troupe::named {
+
+inline constexpr const char* node_id_advice =
+    " (processes in containers can have the same CAF node ID, and then miss each other's messages: call "
+    "troupe::named::prepare in every program)";
+
+/// Whether the process with this node ID has called `prepare`.
+bool is_prepared(const caf::node_id&);
+bool closes_silent_connections(const caf::actor_system&);
+
+caf::actor_id random_actor_id();
+bool is_random_actor_id(caf::actor_id);
+
+}  // namespace troupe::named

@@ -1,0 +1,22 @@
+"""A process of named_trial (trial.cpp), and the lines that it has written."""
+
+import subprocess
+
+
+class Process:
+    def __init__(self, command, output):
+        self.output = output
+        with open(output, "w") as file:
+            self.child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, text=True)
+
+    def lines(self, *kinds):
+        with open(self.output) as file:
+            return [line.split() for line in file if line.endswith("\n") and line.split()[0] in kinds]
+
+    def term(self):
+        return max((int(line[1]) for line in self.lines("elected")), default=0)
+
+    def kill(self):
+        self.child.kill()
+        self.child.wait()
+        self.child.stdin.close()
