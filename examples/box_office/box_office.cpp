@@ -1,13 +1,15 @@
-// box_office PLUGIN: starts a node and three server processes, buys tickets, and kills the process that sells them.
+// box_office PLUGIN: starts a node and three server processes, and buys tickets while it kills one server and then replaces all.
 
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <caf/all.hpp>
-#include <caf/io/middleman.hpp>
 #include <csignal>
+#include <future>
 #include <iostream>
+#include <thread>
 #include <troupe/client.hpp>
 #include <troupe/named.hpp>
 #include <troupe/testing.hpp>
@@ -35,60 +37,103 @@ caf::behavior printer() {
   return {[](const std::string& buyer, const std::string& seat) { return buyer + " has seat " + seat; }};
 }
 
-void serve(caf::actor_system& system, const caf::actor& zk) {
+/// At SIGTERM the registry is destroyed. That is a planned stop, which fails no request.
+void serve(const std::string& nodes) {
+  sigset_t stop_signals;
+  ::sigemptyset(&stop_signals);
+  ::sigaddset(&stop_signals, SIGTERM);
+  ::pthread_sigmask(SIG_BLOCK, &stop_signals, nullptr);  // before any thread starts
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+
+  caf::actor_system_config config;
+  caf::actor_system system{named::prepare(config)};
+  client::connections links{system};
+  const auto zk = links.spawn({.nodes = {nodes}, .session_timeout = 4s});
   named::registry names{system, zk, {.listen_host = "127.0.0.1"}};
   names.singleton("/box/office", [&](const named::leadership& lead) { return system.spawn(seller, zk, lead); });
   names.service("/box/printers", system.spawn(printer));
-  while (true) ::pause();
+  int received = 0;
+  ::sigwait(&stop_signals, &received);
 }
 
-/// Returns the process that has sold the ticket. Each step may be repeated, so an error needs no further look. A request that must not
-/// be repeated can be sent again only if `named::may_have_been_delivered(error)` is false.
-int buy(const office& box, const caf::actor& printers, const std::string& buyer) {
-  const caf::scoped_actor self{box->home_system()};
-  int seller_process = 0;
+struct customer {
+  /// Returns the printed ticket. Each step may be repeated, so an error needs no further look. A request that must not be repeated can
+  /// be sent again only if `named::may_have_been_delivered(error)` is false.
+  std::string buy(const std::string& buyer) {
+    const caf::scoped_actor self{box->home_system()};
+    const auto failed = [&](const caf::error& error) {
+      if (++failures == 10) throw client::failure_of(error);
+    };
+    std::string seat;
+    std::string ticket;
+    const auto sold = [&](const std::string& number, int process) {
+      seat = number;
+      last_seller = process;
+    };
+    const auto printed = [&](const std::string& text) { ticket = text; };
+    while (seat.empty()) self->request(box, caf::infinite, buyer).receive(sold, failed);
+    while (ticket.empty()) self->request(printers, caf::infinite, buyer, seat).receive(printed, failed);
+    return ticket;
+  }
+
+  office box;
+  caf::actor printers;
+  int last_seller = 0;
   int failures = 0;
-  const auto failed = [&](const caf::error& error) {
-    if (++failures == 10) throw client::failure_of(error);
-  };
-  std::string seat;
-  std::string ticket;
-  const auto sold = [&](const std::string& number, int process) {
-    seat = number;
-    seller_process = process;
-  };
-  const auto printed = [&](const std::string& text) { ticket = text; };
-  while (seat.empty()) self->request(box, caf::infinite, buyer).receive(sold, failed);
-  while (ticket.empty()) self->request(printers, caf::infinite, buyer, seat).receive(printed, failed);
-  std::cout << ticket << std::endl;
-  return seller_process;
+};
+
+void stop(int server, int signal) {
+  ::kill(server, signal);
+  ::waitpid(server, nullptr, 0);
+}
+
+/// Replaces each server while a customer buys without a pause. Returns the number of failed requests.
+int deploy(std::vector<int>& servers, const std::function<int()>& start_server, customer fan) {
+  std::atomic<bool> is_deployed = false;
+  auto sales = std::async(std::launch::async, [&] {
+    int tickets = 0;
+    while (!is_deployed) fan.buy("fan-" + std::to_string(++tickets));
+    return tickets;
+  });
+  for (auto& server : servers) {
+    stop(std::exchange(server, start_server()), SIGTERM);
+    std::this_thread::sleep_for(500ms);  // the pause between two steps of a deployment
+  }
+  is_deployed = true;
+  const int tickets = sales.get();
+  std::cout << "a rolling deployment replaced " << servers.size() << " servers during " << tickets << " sales, with "
+            << fan.failures << " failed requests" << std::endl;
+  return fan.failures;
 }
 
 int main(int argc, char** argv) {
-  caf::actor_system_config config;
-  config.load<caf::io::middleman>();
-  caf::actor_system system{config};
-  client::connections links{system};
   if (argc == 3) {  // A server: box_office serve NODES
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    serve(system, links.spawn({.nodes = {argv[2]}, .session_timeout = 4s}));
+    serve(argv[2]);
+    return 0;
   }
-
   const troupe::testing::ensemble node({.plugins = {argc > 1 ? argv[1] : "libtickets.so"}});
-  std::vector<int> servers(3);
-  for (auto& pid : servers) pid = troupe::spawn_process({"/proc/self/exe", {argv[0], "serve", node.connect_string()}});
+  const auto start_server = [&] {
+    return troupe::spawn_process({"/proc/self/exe", {argv[0], "serve", node.connect_string()}});
+  };
+  std::vector servers{start_server(), start_server(), start_server()};
+
+  caf::actor_system_config config;
+  caf::actor_system system{named::prepare(config)};
+  client::connections links{system};
   const auto zk = links.spawn({.nodes = {node.connect_string()}, .log = nullptr});
   named::registry names{system, zk, {.log = nullptr}};
   const auto box = names.proxy<office>("/box/office");
   const auto printers = names.proxy("/box/printers", {.key = named::first_string});
 
-  const int first = buy(box, printers, "Ada");
-  ::kill(first, SIGKILL);
-  std::cout << "process " << first << " sold that ticket, and is killed" << std::endl;
-  const int second = buy(box, printers, "Grace");
-  std::cout << "process " << second << " has taken over" << std::endl;
-  for (const int pid : servers) {
-    ::kill(pid, SIGKILL);
-    ::waitpid(pid, nullptr, 0);
-  }
+  customer visitor{box, printers};
+  std::cout << visitor.buy("Ada") << std::endl;
+  stop(visitor.last_seller, SIGKILL);
+  std::erase(servers, visitor.last_seller);
+  std::cout << "process " << visitor.last_seller << " sold that ticket, and is killed" << std::endl;
+  std::cout << visitor.buy("Grace") << std::endl;
+  std::cout << "process " << visitor.last_seller << " has taken over" << std::endl;
+
+  const int failures = deploy(servers, start_server, {box, printers});
+  for (const int server : servers) stop(server, SIGTERM);
+  return failures == 0 ? 0 : 1;
 }

@@ -26,14 +26,15 @@ class Builder:
         environment = dict(os.environ, PKG_CONFIG_PATH=str(next(prefix.rglob("troupe.pc")).parent))
         self.headers = run("pkg-config", "--cflags", "troupe", env=environment).split()
         self.libraries = run("pkg-config", "--libs", "troupe", env=environment).split()
+        self.named_libraries = run("pkg-config", "--libs", "troupe-named", env=environment).split()
 
-    def build(self, tree, name, *flags):
+    def build(self, tree, name, *flags, libraries=None):
         """A source that several releases share is built once."""
         source = tree / name
         result = self.directory / (source.stem + "-" + hashlib.sha256(source.read_bytes() + repr(flags).encode()).hexdigest()[:8])
         if not result.exists():
             run(self.compiler, "-std=c++20", *flags, *self.headers, f"-I{tree}", source, *source.parent.glob("*.c++"), "-o", result,
-                *self.libraries)
+                *(libraries or self.libraries))
         return result
 
     def plugin(self, tree, name, *flags):
@@ -71,6 +72,10 @@ def check(release, builder):
     run_programs(users + examples, [builder.plugin(tree, name) for name in PLUGINS])
     if (scheduler := tree / "examples/job_scheduler").exists():
         run(builder.build(tree, scheduler / "job_scheduler.cpp"), builder.plugin(tree, scheduler / "jobs.cpp"), timeout=180)
+    if (office := tree / "examples/box_office").exists():
+        program = builder.build(tree, office / "box_office.cpp", libraries=builder.named_libraries)
+        sales = run(program, builder.plugin(tree, office / "tickets.cpp"), timeout=180)
+        assert "Grace has seat 2" in sales, sales
 
     headers = extract(release, builder.directory / (release + "-headers"), "actors", "cluster", "include", "schema")
     if release == RELEASES[0]:  # Its plug-ins carry its version.
