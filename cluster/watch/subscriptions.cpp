@@ -24,6 +24,8 @@ constexpr std::size_t many_changes = 16;
 constexpr std::size_t many_lines = 8;
 constexpr std::ptrdiff_t many_recent = 64;
 constexpr std::ptrdiff_t max_shared_recent = 4'096;
+/// A replay looks at every subscription of its connection. This many of them count as one unit of work.
+constexpr std::size_t subscriptions_per_work = 8;
 
 void push(delivery_batch& out, conn_id conn, std::size_t at, std::size_t size, bool is_reply) {
   if (at + size > std::numeric_limits<std::uint32_t>::max())
@@ -308,6 +310,7 @@ bool subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payl
   changes.zxid = zxid;
   built last;
   std::vector<std::uint32_t> hits;
+  count_work(its_line.subscribers.size() / subscriptions_per_work);
   const auto most_bytes = out.bytes.size() + std::min(limits_.pace_bytes, limits_.batch_bytes);
   for (auto& [number, s] : its_line.subscribers) {
     if (s->wants_state || s->told >= zxid) continue;
@@ -320,7 +323,7 @@ bool subscriptions::replay(line& its_line, zxid_t zxid, const shared_bytes& payl
     hits.clear();
     for (std::uint32_t i = 0; i < changes.list.size(); ++i)
       if (concerns(s->scope, s->path, changes.list[i].path)) hits.push_back(i);
-    tell(*s, changes, hits, last, out);
+    if (!hits.empty()) tell(*s, changes, hits, last, out);
   }
   its_line.told = std::max(its_line.told, zxid);
   return true;
