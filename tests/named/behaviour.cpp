@@ -495,7 +495,8 @@ TEST_CASE("more proxies and members than 1,024 work, on a fixed number of thread
     proxies.push_back(user.names->proxy(path));
   }
   for (const auto& proxy : proxies) {
-    REQUIRE(static_cast<bool>(user.ask<int>(proxy, 1)));
+    const auto reply = user.ask<int>(proxy, 1);
+    if (!reply) FAIL(text_of(reply.error()));
     REQUIRE(threads() <= before);
   }
   server.names.reset();

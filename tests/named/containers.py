@@ -136,14 +136,19 @@ class Containers(secured.SecuredTest):
         settings = ("prepare=no", "buffer-timeout=2", "reply-timeout=2")
         first = self.start("customer", *settings, own_network=False)
         self.wait_for_service(first)
+        last_served = max(int(id) for _, id in first.lines("replied"))
+
+        def later_errors():
+            return [" ".join(line) for line in first.lines("error") if int(line[1]) > last_served]
+
         second = self.start("customer", *settings, own_network=False)
         self.assertEqual(first.node_id, second.node_id)
         self.wait_for_service(second)
-        wait_until(lambda: first.lines("error"), "the first customer misses a reply")
+        wait_until(later_errors, "the first customer misses a reply")
         for customer in first, second:
             self.stop(customer)
             self.check_ends(customer)
-        self.assertEqual([line for line in first.lines("error") if CURE not in " ".join(line)], [])
+        self.assertEqual([line for line in later_errors() if CURE not in line], [])
 
     def test_a_cut_network_is_noticed_and_the_server_is_reached_again(self):
         """Both programs keep their sessions, and no timeout of a proxy passes, so only the heartbeats can end a request."""

@@ -19,10 +19,8 @@ class proxy_controller final : public recipes::recipe_actor {
         follower_(std::move(follower)),
         view_(*this, path,
               {.on_change = [this](const entry_changes& changes) { apply(&router::on_entries, changes); },
-               .on_refusal =
-                   [this](std::int32_t code) {
-                     apply(&router::on_refusal, code, client::failure(code, {}, {}, {}).reason());
-                   }}) {}
+               .on_refusal = [this](std::int32_t code) { apply(&router::on_refusal, code, reason_of(code)); },
+               .on_stale = [this](std::int32_t code) { log_stale_view(code); }}) {}
   const char* name() const override { return "troupe proxy controller"; }
 
   void on_exit() override {
@@ -50,6 +48,14 @@ class proxy_controller final : public recipes::recipe_actor {
 
   void on_gone(const caf::actor_addr&) override { stop_now(); }
   void end(std::function<void()> then) override { then(); }
+
+  static std::string reason_of(std::int32_t code) { return client::failure(code, {}, {}, {}).reason(); }
+
+  void log_stale_view(std::int32_t code) {
+    forwarder_->apply([&](router&, std::int64_t, router_effects& fx) {
+      fx.notes.push_back("cannot follow the path: " + reason_of(code) + "; using the last known actors, and retrying");
+    });
+  }
 
   template <class Event, class... Arguments>
   void apply(Event event, const Arguments&... arguments) {

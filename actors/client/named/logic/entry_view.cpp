@@ -30,6 +30,7 @@ void entry_view::start() {
 void entry_view::on_event(const recipes::happening& event) {
   if (const auto* code = std::get_if<std::int32_t>(&event)) return on_subscription_end(*code);
   pause_.over();
+  is_stale_ = false;
   const auto* state = std::get_if<client::state>(&event);
   const auto touched =
       state ? entries_.apply(only_entries(*state)) : entries_.apply(only_entries(std::get<client::changes>(event)));
@@ -44,6 +45,8 @@ void entry_view::on_event(const recipes::happening& event) {
 void entry_view::on_subscription_end(std::int32_t code) {
   if (!has_published_ && recipes::fate_of(code) >= recipes::fate::refused && !std::exchange(is_refused_, true))
     host_.on_refusal(code);
+  if (has_published_ && recipes::fate_of(code) == recipes::fate::refused && !std::exchange(is_stale_, true))
+    host_.on_stale(code);
   out_.after(pause_.next(), [this] { start(); });
 }
 

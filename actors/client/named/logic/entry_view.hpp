@@ -31,6 +31,8 @@ class entry_view {
     std::function<void(const entry_changes&)> on_change{};
     /// The ensemble refuses to show the path. The next `on_change` ends the refusal.
     std::function<void(std::int32_t code)> on_refusal{};
+    /// The subscription has ended after `on_change`. The entries may be outdated until a node accepts the subscription again.
+    std::function<void(std::int32_t code)> on_stale{};
   };
 
   entry_view(recipes::surroundings& out, std::string path, callbacks host)
@@ -64,6 +66,7 @@ class entry_view {
   std::set<std::string> changed_;  ///< since the last call of `on_change`
   bool has_published_ = false;
   bool is_refused_ = false;
+  bool is_stale_ = false;
 };
 
 }  // namespace troupe::named

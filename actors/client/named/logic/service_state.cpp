@@ -12,7 +12,8 @@ service_state::service_state(recipes::surroundings& out, std::string path, std::
               .patience = {},
               .kind = recipes::lock_kind::semaphore,
               .leases = SIZE_MAX,
-              .inherit_acl = true}) {}
+              .inherit_acl = true,
+              .lightweight = true}) {}
 
 void service_state::end(std::function<void()> then) {
   is_ending_ = true;

@@ -12,8 +12,11 @@ singleton_state::singleton_state(recipes::surroundings& out, host& owner, std::s
                                  std::chrono::milliseconds time_to_stop)
     : out_(out),
       host_(owner),
-      settings_{
-          .path = std::move(path), .data = std::move(data), .kind = recipes::lock_kind::candidate, .inherit_acl = true},
+      settings_{.path = std::move(path),
+                .data = std::move(data),
+                .kind = recipes::lock_kind::candidate,
+                .inherit_acl = true,
+                .lightweight = true},
       time_to_stop_(time_to_stop) {}
 
 void singleton_state::on_session(const client::session_event& event) {

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::chrono::milliseconds short_probe_interval{250};
 constexpr std::chrono::milliseconds long_probe_interval{10'000};
+constexpr zxid_t from_now = -1;
 
 }  // namespace
 
@@ -149,8 +150,8 @@ void contender::on_line(const client::children& c) {
   if (settings_.kind == lock_kind::semaphore)
     wait_for(settings_.path, client::scope::children, c.zxid);
   else
-    wait_for(blocker, client::scope::node, c.zxid);
-  probe_later(blocker, short_probe_interval);
+    wait_for(blocker, client::scope::node, settings_.lightweight ? from_now : c.zxid);
+  probe_later(blocker, settings_.lightweight ? std::chrono::milliseconds(0) : short_probe_interval);
 }
 
 /// A subscription omits the deletion of an entry that the waiter may not read, and an ACL can change at any time.
@@ -162,7 +163,7 @@ void contender::probe_later(const std::string& blocker, std::chrono::millisecond
     out_.ask(client::exists{blocker}, [this, blocker, round = round_](const answer& a) {
       if (round != round_) return;
       if (a.ok() && !a.as<client::existing>().stat) return look();
-      if (a.ok() && inherits_acl_) return;
+      if (a.ok() && settings_.lightweight) return;
       probe_later(blocker, a.ok() ? long_probe_interval : short_probe_interval);
     });
   });
@@ -178,7 +179,8 @@ void contender::wait_for(const std::string& path, client::scope where, zxid_t si
 
 void contender::hold(zxid_t as_of) {
   state_ = state::holding;
-  watch_own_entry(as_of);
+  watch_own_entry(settings_.lightweight ? from_now : as_of);
+  if (settings_.lightweight) check_own_entry();
   if (!connected_) start_patience();
   announce_hold();
 }
@@ -203,6 +205,18 @@ void contender::set_held_flag(bool held) {
 void contender::watch_own_entry(zxid_t since) {
   watch_ = out_.watch(child(settings_.path, znodes_.front()), client::scope::node, since, false,
                       current([this](const happening& h) { on_own_entry(h); }));
+}
+
+/// A subscription from now on misses a deletion just before its start.
+void contender::check_own_entry() {
+  out_.ask(client::exists{child(settings_.path, znodes_.front())}, [this, round = round_](const answer& a) {
+    if (round != round_ || fate_of(a.code) >= fate::refused) return;
+    if (a.ok() && a.as<client::existing>().stat) return;
+    if (a.ok()) return lose();
+    out_.after(retry_pause, [this, round] {
+      if (round == round_) check_own_entry();
+    });
+  });
 }
 
 /// The node went on no longer with the watch: we hold it all the same, unless the entry went meanwhile.

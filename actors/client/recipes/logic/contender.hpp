@@ -42,9 +42,12 @@ class contender {
     std::shared_ptr<std::atomic<bool>> held_flag{};
     /// Creates a missing `path` as a container, which the ensemble deletes after its last entry, with its data and ACL.
     bool container = false;
-    /// The entry gets the ACL of `path` instead of the client's `default_acl`. All contenders must agree on this. A waiter can then
-    /// read the entry before it, so it stops polling that entry after one successful read.
+    /// The entry gets the ACL of `path` instead of the client's `default_acl`.
     bool inherit_acl = false;
+    /// For thousands of contenders on one client. A waiter stops polling the entry before it after one successful read, so that entry
+    /// must stay readable. Subscriptions start at the present and are followed by a read, because a node replays each earlier start for
+    /// all subscriptions of the connection.
+    bool lightweight = false;
   };
   /// Called back last in an event: it may call the contender.
   class port {
@@ -97,6 +100,7 @@ class contender {
   void set_held_flag(bool);
   void hold(zxid_t as_of);
   void watch_own_entry(zxid_t since);
+  void check_own_entry();
   void look_at_own_entry();
   void on_own_entry(const happening&);
   void remove_entry();

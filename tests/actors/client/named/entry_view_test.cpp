@@ -21,9 +21,13 @@ struct view_fixture {
 
   recipes_test::fake_ensemble ensemble{1};
   recipes_test::fake_client zk{ensemble};
-  entry_view view{zk, "/p", {.on_change = [this](const entry_changes& changes) { on_change(changes); }}};
+  entry_view view{zk,
+                  "/p",
+                  {.on_change = [this](const entry_changes& changes) { on_change(changes); },
+                   .on_stale = [this](std::int32_t) { ++stale_reports; }}};
   std::set<std::string> shown;
   int calls = 0;
+  int stale_reports = 0;
 };
 
 TEST_CASE_FIXTURE(view_fixture, "the view shows the first candidate, and never reads the state beside it") {
@@ -52,6 +56,17 @@ TEST_CASE_FIXTURE(view_fixture, "the first call of the view has all members") {
   settle();
   CHECK(shown.size() == 200);
   CHECK(calls == 1);
+}
+
+TEST_CASE_FIXTURE(view_fixture, "the view reports the end of its subscription, and catches up with the next one") {
+  create("troupe-a-lease-0000000001");
+  view.start();
+  settle();
+  zk.end_subscriptions(recipes_test::system_error);
+  create("troupe-b-lease-0000000002");
+  settle();
+  CHECK(stale_reports == 1);
+  CHECK(shown.size() == 2);
 }
 
 }  // namespace

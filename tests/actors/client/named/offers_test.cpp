@@ -110,6 +110,21 @@ TEST_CASE("a host that waits for its blocked singleton keeps the successor out")
   CHECK(run_until(ensemble, [&] { return second.runs; }));
 }
 
+TEST_CASE("a member registers again, at whatever step its znode is deleted") {
+  for (int at = 0; at < 20; ++at) {
+    CAPTURE(at);
+    fake_ensemble ensemble(static_cast<std::uint32_t>(at));
+    fake_client zk(ensemble);
+    service_state member(zk, "/m", "", [](std::int32_t) {});
+    member.start();
+    REQUIRE(run_until(ensemble, [&] { return !ensemble.children_of("/m").empty(); }));
+    for (int i = 0; i < at; ++i) ensemble.step();
+    REQUIRE(ensemble.execute(1, client::remove{"/m/" + ensemble.children_of("/m").front()}).ok());
+    run_until(ensemble, [] { return false; });
+    CHECK(ensemble.children_of("/m").size() == 1);
+  }
+}
+
 TEST_CASE("idle members and candidates send no requests") {
   fake_ensemble ensemble(1);
   candidate_host first(ensemble);

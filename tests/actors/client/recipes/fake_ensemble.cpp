@@ -267,6 +267,7 @@ void fake_client::begin_watch(number n) {
   auto& w = it->second;
   if (const auto code = ensemble_.refuses_watch ? ensemble_.refuses_watch() : 0) return tell(n, code);
   w.begun = true;
+  if (w.since == -1) return;
   if (w.since == 0) return tell(n, ensemble_.state_of(w.path, w.where));
   for (auto& c : ensemble_.log)
     if (c.zxid > w.since)
