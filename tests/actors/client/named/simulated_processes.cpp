@@ -108,7 +108,9 @@ void server::stop_actor(named::stop_mode mode) {
 
 void server::enqueue(std::function<void()> handler) {
   if (!is_running) return;
-  busy_until_ms_ = std::max(busy_until_ms_, world_.ensemble.now_ms) + world_.below(8);
+  // An occasional slow handler fills the mailbox, so that a key could be overtaken at another member.
+  const auto work_ms = world_.below(25) == 0 ? 400 : world_.below(8);
+  busy_until_ms_ = std::max(busy_until_ms_, world_.ensemble.now_ms) + work_ms;
   world_.after(busy_until_ms_ - world_.ensemble.now_ms, [this, life = life_, handler = std::move(handler)] {
     if (life == life_) handler();
   });
