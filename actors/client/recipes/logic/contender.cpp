@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "schema/parent_acl.hpp"
+
 namespace troupe::recipes {
 
 namespace {
 
 constexpr std::chrono::milliseconds short_probe_interval{250};
 constexpr std::chrono::milliseconds long_probe_interval{10'000};
+constexpr zxid_t from_now = -1;
 
 }  // namespace
 
@@ -43,6 +46,7 @@ void contender::leave() {
 void contender::begin() {
   if (too_patient_) return refuse(static_cast<std::int32_t>(zk::err::bad_arguments));
   prefixes_ = entry_prefixes(settings_.kind, out_.token());
+  inherits_acl_ = settings_.inherit_acl;
   create_entry();
 }
 
@@ -52,8 +56,9 @@ void contender::create_entry() {
   znodes_.clear();
   std::vector<client::create> all;
   all.reserve(prefixes_.size());
+  const auto acl = inherits_acl_ ? parent_acl_request() : zk::acl_list{};
   for (const auto& prefix : prefixes_)
-    all.push_back({child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential});
+    all.push_back({child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential, acl});
   znode_owner_.create(all, current(std::bind_front(&contender::on_created, this)));
 }
 
@@ -65,6 +70,10 @@ void contender::on_created(std::int32_t error, const std::vector<client::created
     owner_ = results.front().stat.ephemeral_owner;
     // Through a mirror, ZooKeeper's reply to a multi may lack the stat.
     return fencing_ != 0 ? entered() : read_entry();
+  }
+  if (error == static_cast<std::int32_t>(zk::err::invalid_acl) && std::exchange(inherits_acl_, false)) {
+    create_entry();
+    return port_.acl_not_inherited();
   }
   switch (fate_of(error)) {
     case fate::unknown:
@@ -115,6 +124,8 @@ void contender::read_entry() {
 void contender::entered() {
   if (session_ && owner_ != session_) return start_over();  // it goes with the session that made it
   if (!wanted_) return remove_entry();
+  // Nothing blocks a lease of a semaphore without a limit, and its list of entries may be long.
+  if (settings_.leases == SIZE_MAX) return hold(fencing_);
   look();
 }
 
@@ -139,8 +150,8 @@ void contender::on_line(const client::children& c) {
   if (settings_.kind == lock_kind::semaphore)
     wait_for(settings_.path, client::scope::children, c.zxid);
   else
-    wait_for(blocker, client::scope::node, c.zxid);
-  probe_later(blocker, short_probe_interval);
+    wait_for(blocker, client::scope::node, settings_.lightweight ? from_now : c.zxid);
+  probe_later(blocker, settings_.lightweight ? std::chrono::milliseconds(0) : short_probe_interval);
 }
 
 /// A subscription omits the deletion of an entry that the waiter may not read, and an ACL can change at any time.
@@ -152,6 +163,7 @@ void contender::probe_later(const std::string& blocker, std::chrono::millisecond
     out_.ask(client::exists{blocker}, [this, blocker, round = round_](const answer& a) {
       if (round != round_) return;
       if (a.ok() && !a.as<client::existing>().stat) return look();
+      if (a.ok() && settings_.lightweight) return;
       probe_later(blocker, a.ok() ? long_probe_interval : short_probe_interval);
     });
   });
@@ -167,7 +179,8 @@ void contender::wait_for(const std::string& path, client::scope where, zxid_t si
 
 void contender::hold(zxid_t as_of) {
   state_ = state::holding;
-  watch_own_entry(as_of);
+  watch_own_entry(settings_.lightweight ? from_now : as_of);
+  if (settings_.lightweight) check_own_entry();
   if (!connected_) start_patience();
   announce_hold();
 }
@@ -192,6 +205,18 @@ void contender::set_held_flag(bool held) {
 void contender::watch_own_entry(zxid_t since) {
   watch_ = out_.watch(child(settings_.path, znodes_.front()), client::scope::node, since, false,
                       current([this](const happening& h) { on_own_entry(h); }));
+}
+
+/// A subscription from now on misses a deletion just before its start.
+void contender::check_own_entry() {
+  out_.ask(client::exists{child(settings_.path, znodes_.front())}, [this, round = round_](const answer& a) {
+    if (round != round_ || fate_of(a.code) >= fate::refused) return;
+    if (a.ok() && a.as<client::existing>().stat) return;
+    if (a.ok()) return lose();
+    out_.after(retry_pause, [this, round] {
+      if (round == round_) check_own_entry();
+    });
+  });
 }
 
 /// The node went on no longer with the watch: we hold it all the same, unless the entry went meanwhile.

@@ -42,6 +42,12 @@ class contender {
     std::shared_ptr<std::atomic<bool>> held_flag{};
     /// Creates a missing `path` as a container, which the ensemble deletes after its last entry, with its data and ACL.
     bool container = false;
+    /// The entry gets the ACL of `path` instead of the client's `default_acl`.
+    bool inherit_acl = false;
+    /// For thousands of contenders on one client. A waiter stops polling the entry before it after one successful read, so that entry
+    /// must stay readable. Subscriptions start at the present and are followed by a read, because a node replays each earlier start for
+    /// all subscriptions of the connection.
+    bool lightweight = false;
   };
   /// Called back last in an event: it may call the contender.
   class port {
@@ -53,6 +59,8 @@ class contender {
     virtual void left() = 0;
     /// The attempt has failed. Unless the contender is `out`, it goes on deleting its entry, and `left` or another refusal follows.
     virtual void refused(std::int32_t code) = 0;
+    /// The node does not support `inherit_acl`, so the entry gets the client's `default_acl`.
+    virtual void acl_not_inherited() {}
 
    protected:
     ~port() = default;
@@ -92,6 +100,7 @@ class contender {
   void set_held_flag(bool);
   void hold(zxid_t as_of);
   void watch_own_entry(zxid_t since);
+  void check_own_entry();
   void look_at_own_entry();
   void on_own_entry(const happening&);
   void remove_entry();
@@ -119,6 +128,7 @@ class contender {
   const settings settings_;
   znode_owner znode_owner_;
   bool only_if_free_ = false;
+  bool inherits_acl_ = false;  ///< false after the node has refused `inherit_acl` for the present entry
   state state_ = state::out;
   bool wanted_ = false, connected_ = true, too_patient_ = false;
   std::int32_t refusal_ = 0;  ///< why we leave, to be told instead of `left`; 0: we were told to, or lost it
