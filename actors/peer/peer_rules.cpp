@@ -7,6 +7,7 @@
 
 #include "actors/peer/secret.hpp"
 #include "cluster/members/addresses.hpp"
+#include "cluster/zab/discovery_quorum.hpp"
 
 namespace troupe::peer {
 
@@ -47,7 +48,7 @@ bool is_retired_stranger(const options& own, const hello_result& peer) {
          peer.members_version <= own.members_version;
 }
 
-/// For a member. One file must not bring back a retired directory, so that needs the address which the ensemble has recorded.
+/// For a member. A stale file must not bring back a retired directory, so that needs the address which the ensemble has recorded.
 endpoint expected_address(const options& own, const hello_result& peer) {
   const auto recorded = zab::with_recorded_addresses(own.membership);
   const auto* entry = recorded.find(peer.from);
@@ -64,6 +65,15 @@ bool is_at_host(const edited_host& edited, const std::string& peer_address, cons
   const auto source = host_of(peer_address);
   return client_host == edited.host ||
          std::ranges::any_of(edited.ips, [&](const auto& ip) { return ip == source || ip == client_host; });
+}
+
+/// Whether a quorum of the members has last called from retired directories. Their replacements may then have committed writes that
+/// this node lacks.
+bool are_retired_callers_a_quorum(const options& own, const std::map<node_id, zab::instance_id>& callers) {
+  std::vector<node_id> retired;
+  for (const auto& [id, instance] : callers)
+    if (own.instances.is_retired(instance)) retired.push_back(id);
+  return zab::could_have_committed_alone(own.membership, retired);
 }
 
 const std::string* secret_of_acceptor(const options& own, const handshake& state) {
@@ -219,13 +229,15 @@ const edited_host* peer_rules::edited_host_of(node_id id, std::int64_t now_ms) c
 }
 
 /// Where files are followed, a successor at a new address must join before the others restart, or those restarts cost the quorum.
-/// It may be a retired directory, because the old machine can take the place back for as long as no node has reloaded its file.
-/// A stale file cannot admit a retired directory this way: only an edit since the node last applied its file counts.
+/// The successor's directory may be retired: until the nodes reload their files, the old machine can take its place back.
+/// Only an edit that this node has not yet applied admits a retired directory, so a stale file does not.
 bool peer_rules::is_successor(const handshake& state, std::int64_t now_ms) const {
   const auto& said = state.said;
   if (!options_.membership.from_file || state.dialed != 0) return false;
   if (connected_.contains(said.from) && connected_.at(said.from).instance != said.instance) return false;
-  if (!options_.instances.is_retired(said.instance) && may_call_from_anywhere(options_, said)) return true;
+  const bool is_retired = options_.instances.is_retired(said.instance);
+  if (!is_retired && may_call_from_anywhere(options_, said)) return true;
+  if (is_retired && are_retired_callers_a_quorum(options_, callers_)) return false;
   const auto* edited = edited_host_of(said.from, now_ms);
   return edited != nullptr && is_at_host(*edited, state.peer_address, said.clients.host);
 }

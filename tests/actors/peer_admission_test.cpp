@@ -286,6 +286,19 @@ TEST_CASE_FIXTURE(called_voter,
   CHECK(readings == 2);
 }
 
+TEST_CASE_FIXTURE(called_voter, "the file on disk does not admit a quorum of retired directories") {
+  now.committed_instances.bound.push_back({3, 30});
+  rules.on_edited_host({2, "new", {"127.0.0.9"}}, 0);
+  rules.on_edited_host({3, "new", {"127.0.0.9"}}, 0);
+  CHECK(admits(retired));
+  caller.self = 3;
+  CHECK_FALSE(admits(retired));
+  caller.self = 2;
+  CHECK(admits(bound));
+  caller.self = 3;
+  CHECK(admits(retired));
+}
+
 TEST_CASE_FIXTURE(called_voter, "the certificate of a successor must be for a host that the file gives the member") {
   call.is_certificate_for = [](const std::string& host) { return host == "new"; };
   CHECK_FALSE(admits(empty));

@@ -7,20 +7,26 @@ namespace {
 using troupe::node_id;
 using troupe::sim::script;
 
-/// Only from the first change of members on does the transaction log have addresses.
+/// The transaction log records addresses only after the first change of members.
 void start_with_recorded_addresses(script& s) {
   start_with_data(s, {1, 2});
   restart_all(s, {1, 2, 3});
 }
 
+/// An empty machine takes the id at a new address. All files name it, but no other node reloads its file. Returns the old machine.
+script::machine replace_by_edit(script& s, node_id id, const troupe::sim::node_list& voters) {
+  s.stop(id);
+  auto old_machine = s.snapshot(id);
+  s.wipe(id);
+  s.move(id, "new-" + std::to_string(id));
+  s.list(voters, voters);
+  s.start(id);
+  s.expect_znodes(voters, {"/before"});
+  return old_machine;
+}
+
 void let_old_machine_run_in_between(script& s) {
-  s.stop(3);
-  const auto old_machine = s.snapshot(3);
-  s.wipe(3);
-  s.move(3, "successor");
-  s.list({1, 2, 3}, {1, 2, 3});  // Nodes 1 and 2 do not reload their files.
-  s.start(3);
-  s.expect_znodes({1, 2, 3}, {"/before"});
+  const auto old_machine = replace_by_edit(s, 3, {1, 2, 3});
 
   s.stop(3);
   const auto successor = s.switch_to(old_machine);
@@ -96,6 +102,45 @@ SCRIPT(
   s.reload({1, 2});
   s.expect_no_warnings({1, 2, 3});
   s.expect_to_survive(s.leader() == 1 ? 2 : 1);
+}
+
+SCRIPT("the successor that the files name gets its place back beside the only other voter", .voters = 2,
+       .members_from_file = true) {
+  start_with_data(s, {1, 2});
+  const auto old_machine = replace_by_edit(s, 2, {1, 2});
+  s.stop(2);
+  const auto successor = s.switch_to(old_machine);
+  s.allow_return(old_machine);
+  s.start(2);
+  s.expect_znodes({1, 2}, {"/before"});
+  s.stop(2);
+  s.switch_to(successor);
+  s.allow_return(successor);
+  s.start(2);
+  s.expect_to_survive({});
+}
+
+SCRIPT("two old machines make no quorum with a lagging member whose file is reverted", .voters = 2,
+       .members_from_file = true) {
+  start_with_recorded_addresses(s);
+  const auto old_file = s.at(1).file;
+  std::vector<script::machine> old_machines;
+  for (const node_id id : {3, 2}) {
+    old_machines.push_back(replace_by_edit(s, id, {1, 2, 3}));
+    s.reload({1, 2, 3});
+    s.expect("the transaction log has the new address",
+             [&] { return s.at(1).zab->members().recorded.at(id - 1).address.host == s.at(id).host; });
+  }
+  s.transfer_leadership(2);
+  s.expect_in_sync({1, 2, 3});
+  s.disconnect(1, {2, 3});
+  s.write(2, "/acknowledged");
+  s.stop({2, 3});
+  s.connect(1, {2, 3});
+  s.at(1).file = old_file;  // Node 1 does not reload it.
+  for (const auto& one : old_machines) s.switch_to(one);
+  s.start({2, 3});
+  s.expect_no_service({1, 2, 3});
 }
 
 SCRIPT("two old machines are not a quorum", .voters = 3) { expect_no_quorum_of_old_machines(s, new_disk::empty); }
