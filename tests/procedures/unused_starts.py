@@ -8,6 +8,7 @@ import zookeeper_files
 from lone_starts import LoneStartScenario
 from remedies import IS_TROUPE, follow_remedy, wait_until_healthy
 from scenario import DiskSnapshot
+from status_reads import wait_for_finding
 
 
 def write_data(client):
@@ -48,6 +49,31 @@ class UnusedStarts(LoneStartScenario):
         ensemble.start(3)
         ensemble.server_log(3).wait_for("ensemble id mismatch")
         self.assertFalse((ensemble.data(3) / "troupe/damaged").exists())
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids")
+    def test_a_single_server_that_comes_late_under_a_new_id_keeps_its_data(self):
+        ensemble = self.machines()
+        self.boot_listed_alone(ensemble, 1, write_data)
+        shutil.move(ensemble.data(1) / "troupe", ensemble.data(3))
+        self.grow_unused_machine(ensemble, 1, 2)
+        self.create(ensemble, "/smoke")
+        ensemble.start(3)
+        ensemble.server_log(3).wait_for("ensemble id mismatch")
+        self.assertFalse((ensemble.data(3) / "troupe/damaged").exists())
+
+    @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids")
+    def test_status_names_a_smoke_tested_machine_that_comes_after_the_ensemble_has_formed(self):
+        ensemble = self.machines()
+        self.boot_listed_alone(ensemble, 1, write_data)
+        self.boot_standalone(ensemble, 3, lambda client: client.create("/smoke"))
+        ensemble.start(1, 2)
+        ensemble.wait_for(lambda: ensemble.mode(2) == "follower", "two nodes serve")
+        ensemble.start(3)
+        wait_for_finding("--server=" + ensemble.host(1), "history-forked", "has served alone", node=3)
+        ensemble.stop(3)
+        (ensemble.data(3) / "troupe/resync").touch()
+        ensemble.start(3)
+        self.assert_survives(ensemble, 1)
 
     def test_a_seeded_machine_is_started_twice_while_the_standalone_server_takes_more_writes(self):
         ensemble = self.machines()

@@ -9,7 +9,7 @@ namespace {
 using troupe::node_id;
 using troupe::sim::script;
 
-/// From the first change of members on, the transaction log has the addresses.
+/// The transaction log records addresses only after the first change of members.
 void start_and_record_addresses(script& s) {
   start_with_data(s, {1, 2, 3});
   s.record_address(3);

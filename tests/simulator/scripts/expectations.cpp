@@ -17,6 +17,11 @@ bool has_finding(const node& viewer, const std::function<bool(const status::find
   return now && std::ranges::any_of(now->findings, matches);
 }
 
+/// An expectation about no node would always hold.
+void require_nodes(const node_list& ids) {
+  if (ids.empty()) throw std::logic_error("this expectation needs at least one running node");
+}
+
 }  // namespace
 
 void script::expect(const std::string& what, const std::function<bool()>& condition) {
@@ -38,6 +43,7 @@ void script::expect_always(const std::string& what, const std::function<bool()>&
 }
 
 bool script::are_in_sync(const node_list& ids) {
+  require_nodes(ids);
   const auto& first = at(ids.front());
   if (first.role == commit::role::looking || first.zab->leader() == 0) return false;
   const auto& leading = at(first.zab->leader());
@@ -55,11 +61,16 @@ void script::expect_in_sync(const node_list& ids) {
 }
 
 void script::expect_service(const node_list& ids) {
+  require_nodes(ids);
   const auto serves = [&](node_id id) { return at(id).role != commit::role::looking; };
   expect(fmt::format("nodes {} serve", ids.text()), [&] { return std::ranges::all_of(ids, serves); });
 }
 
 void script::expect_no_service(const node_list& ids) {
+  require_nodes(ids);
+  for (const auto id : ids)
+    if (!at(id).in_service)
+      throw std::logic_error(fmt::format("start node {} before expect_no_service: a stopped node never serves", id));
   const auto is_looking = [&](node_id id) { return at(id).role == commit::role::looking; };
   const auto none_serves = [&] { return std::ranges::all_of(ids, is_looking); };
   const auto what = fmt::format("none of the nodes {} serves", ids.text());
@@ -124,6 +135,7 @@ void script::expect_remedy(node_id viewer, const std::string& id, const std::str
 }
 
 void script::expect_no_warnings(const node_list& viewers) {
+  require_nodes(viewers);
   expect(fmt::format("the status on nodes {} has no warning", viewers.text()), [&] {
     return std::ranges::all_of(viewers, [&](node_id id) {
       const auto now = at(id).up ? at(id).stats->status.get() : nullptr;

@@ -30,14 +30,37 @@ void grow_unused_machine(script& s) {
   s.expect_in_sync({2, 3});
 }
 
+void follow_resync_remedy(script& s, troupe::node_id id) {
+  s.expect_no_service(id);
+  s.expect_remedy(id, "no-quorum", "/resync");
+  s.stop(id);
+  s.request_resync(id);
+  s.start(id);
+}
+
 }  // namespace
 
 SCRIPT("a single node grows by a machine that has listed only itself", .voters = 1, .members_from_file = true) {
   run_node_1_alone(s, lone_file::with_own_line);
   run_node_3_alone(s, lone_file::with_own_line);
   s.restart({1, 3});
-  s.expect_in_sync({1, 3});  // Before that, node 2 could follow node 3 and then need a resync.
+  s.expect_in_sync({1, 3});  // The next script leaves out this wait.
   s.start(2);
+  expect_three_voters(s);
+}
+
+// The empty node 2 may follow the unused node 3 and get a vote there. The seed decides whether one of the two is then left out.
+SCRIPT("a single node, an unused machine and an empty one start at once, and at most one needs a resync", .voters = 1,
+       .members_from_file = true) {
+  run_node_1_alone(s, lone_file::with_own_line);
+  s.expect_own_ensemble({3, 2});  // Node 2 cannot tell which of the two single nodes has the real data.
+  run_alone(s, 3, lone_file::with_own_line);
+  s.start({1, 3, 2});
+  const auto votes = [&](troupe::node_id id) { return s.at(1).zab->members().votes(id); };
+  s.expect("node 1 has a second voter", [&] { return votes(2) || votes(3); });
+  const troupe::node_id last = votes(2) ? 3 : 2;
+  s.expect("the last node joins, or is refused", [&] { return votes(last) || s.has_logged("finding [no-quorum]"); });
+  if (!votes(last)) follow_resync_remedy(s, last);
   expect_three_voters(s);
 }
 
@@ -63,7 +86,7 @@ SCRIPT("a single node is reloaded after an unused machine has grown by an empty 
   expect_three_voters(s);
 }
 
-SCRIPT("the status names the resync for an unused machine that meets the single node only after that has grown",
+SCRIPT("the status names the resync for a follower of an unused machine that meets the ensemble after it has grown",
        .voters = 1, .members_from_file = true) {
   start_with_data(s, 1);
   s.list({1, 2, 3}, {1, 2, 3});
@@ -76,11 +99,7 @@ SCRIPT("the status names the resync for an unused machine that meets the single 
   s.expect("node 3 votes", [&] { return s.at(1).zab->members().votes(3); });
   s.expect_in_sync({1, 3});
   s.connect(2, {1, 3});
-  s.expect_no_service(2);
-  s.expect_remedy(2, "no-quorum", "/resync");
-  s.stop(2);
-  s.request_resync(2);
-  s.start(2);
+  follow_resync_remedy(s, 2);
   expect_three_voters(s);
 }
 

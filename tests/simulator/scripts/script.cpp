@@ -30,8 +30,8 @@ options options_of(const script_setup& setup, std::uint64_t seed) {
   result.seed = seed;
   result.voters = setup.voters;
   result.spares = script_machines - setup.voters;
-  result.operate =
-      1;  // The script is the operator, so there are spare machines, and empty nodes wait before they bootstrap.
+  // The script is the operator, so there are spare machines, and empty nodes wait before they bootstrap.
+  result.operate = 1;
   result.trace = std::getenv("TROUPE_SCRIPT_TRACE") != nullptr;
   return result;
 }

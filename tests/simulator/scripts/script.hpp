@@ -63,7 +63,7 @@ class script {
   /// The stopped node has another address from now on. No file changes.
   void move(node_id, const std::string& host);
   void change_port(node_id, std::uint16_t port);
-  /// The nodes are empty, and are going to bootstrap another ensemble than the one that counts.
+  /// Tells the checks that these empty nodes are going to bootstrap a second ensemble. It waits for nothing.
   void expect_own_ensemble(const node_list&);
 
   // ---- disks. Only `snapshot` works on a running node.
@@ -72,11 +72,11 @@ class script {
   machine snapshot(node_id);
   /// Gives the node a copy of the data directory, as `cp -a` makes it: the creation times show that the files are new.
   void copy(const machine& from, node_id to);
-  /// Gives the node the very same files again, as a volume snapshot does. The operator wants the node to serve on them.
+  /// Gives the node the very same files again, as a volume snapshot does. The checks let the node serve on them.
   void roll_back(const machine&);
-  /// The node's next start is on that machine, with its data, file and address. Returns the machine that the node had.
+  /// The stopped node gets that machine's data directory, file and address. Returns the machine that the node had before.
   machine switch_to(const machine&);
-  /// The ensemble may bind this machine's data directory again, although it has replaced it.
+  /// Tells the checks that this machine may serve again, although the ensemble has replaced it. It does not affect the nodes.
   void allow_return(const machine& one) { nodes_.take_back(one.instance); }
   /// What the checks know of the ensemble at this moment. After `rewind`, they accept the loss of all later writes.
   ensemble::branch remember_history() { return nodes_.branch_off(); }
@@ -109,14 +109,16 @@ class script {
   void close_session(client&);
 
   // ---- expectations (expectations.cpp). Each one waits for as long as an ensemble may take to converge.
+  /// Passes as soon as the condition holds once. To show that something never happens, use `expect_always`.
   void expect(const std::string& what, const std::function<bool()>& condition);
   /// The condition holds after every step, for longer than any timeout of a node.
   void expect_always(const std::string& what, const std::function<bool()>& condition);
   /// The nodes serve under one leader, and have applied all its transactions.
   void expect_in_sync(const node_list&);
   void expect_service(const node_list&);
+  /// The running nodes stop serving, and do not serve again for longer than any timeout of a node.
   void expect_no_service(const node_list&);
-  /// The nodes are in sync, and each running member goes by these members.
+  /// The nodes are in sync, and each running member has this membership.
   void expect_members(const node_list& voters, const node_list& observers = {});
   /// Clients of each node find exactly these znodes below the root, beside /zookeeper.
   void expect_znodes(const node_list&, const znodes&);
@@ -127,6 +129,7 @@ class script {
   /// The same, with `text` in the command of one of its remedies.
   void expect_remedy(node_id viewer, const std::string& id, const std::string& text);
   void expect_no_warnings(const node_list& viewers);
+  /// Any node has logged this text since the script began, so an earlier line counts too.
   void expect_log(const std::string& text);
   /// Whether the server log of any node has had this text.
   bool has_logged(const std::string& text) const;

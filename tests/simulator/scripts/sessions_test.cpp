@@ -1,6 +1,6 @@
 // Clients that move from one node to another.
 
-#include "tests/simulator/scripts/script.hpp"
+#include "tests/simulator/scripts/procedures.hpp"
 
 SCRIPT("a session moves from a learner to the only voter, which has not yet applied what the client has seen",
        .voters = 1) {
@@ -28,4 +28,18 @@ SCRIPT("a session moves to a follower that has not yet received what the client 
   s.expect("node 3 has not accepted the client", [&] { return client.connected_to() == 0; });
   s.release(1, 3);
   s.move(client, 3);
+}
+
+SCRIPT("the only voter reports a loss of data after it was rolled back under a client", .voters = 1) {
+  start_with_data(s, 1);
+  const auto backup = s.snapshot(1);
+  const auto history = s.remember_history();
+  auto& client = s.open_session(1);
+  s.restart(1);
+  s.move(client, 1);
+  s.write(client, {"/a", "/b", "/c"});
+  s.stop(1);
+  s.rewind(history, {backup});
+  s.start(1);
+  s.expect_log("the data was lost");
 }
