@@ -3,7 +3,7 @@
 
     plant.py check              each plant still applies to the sources (ctest -R bugs/plants)
     plant.py copy DIRECTORY     makes the copy, a tree that builds by itself, or renews what changed in it
-    plant.py scripts PROGRAM    each bug that names a script fails that script in PROGRAM, the copy's test_scripts
+    plant.py scripts PROGRAM    runs the script that each bug names, with and without the bug; PROGRAM is the copy's test_scripts
 """
 
 import os

@@ -29,8 +29,8 @@ void session_opener::on_members(const zab::membership& now) {
   standalone_ = now.members.size() == 1 && now.find(settings_.self) != nullptr;
 }
 
-/// For a zxid after the applied one. A learner can apply a transaction before its leader does. The pending transactions follow the
-/// applied one without a gap, or begin a new epoch.
+/// Whether this leader may have proposed the zxid without having applied it yet. A client can have seen such a zxid, because a learner
+/// can apply a transaction before its leader does. Pending zxids follow the last applied zxid without a gap, or begin a new epoch.
 bool session_opener::may_be_pending(zxid_t zxid) const {
   const auto before_pending = std::max(replica_.zxid(), make_zxid(epoch_of(zxid), 0));
   return zxid > before_pending && std::cmp_less_equal(zxid - before_pending, writes_.pending_transactions());
