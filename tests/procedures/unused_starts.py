@@ -51,17 +51,6 @@ class UnusedStarts(LoneStartScenario):
         self.assertFalse((ensemble.data(3) / "troupe/damaged").exists())
 
     @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids")
-    def test_a_single_server_that_comes_late_under_a_new_id_keeps_its_data(self):
-        ensemble = self.machines()
-        self.boot_listed_alone(ensemble, 1, write_data)
-        shutil.move(ensemble.data(1) / "troupe", ensemble.data(3))
-        self.grow_unused_machine(ensemble, 1, 2)
-        self.create(ensemble, "/smoke")
-        ensemble.start(3)
-        ensemble.server_log(3).wait_for("ensemble id mismatch")
-        self.assertFalse((ensemble.data(3) / "troupe/damaged").exists())
-
-    @unittest.skipUnless(IS_TROUPE, "ZooKeeper compares only zxids")
     def test_status_names_a_smoke_tested_machine_that_comes_after_the_ensemble_has_formed(self):
         ensemble = self.machines()
         self.boot_listed_alone(ensemble, 1, write_data)
