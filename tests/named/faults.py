@@ -85,9 +85,7 @@ class Faults(harness.EnsembleTest):
             streams = collections.defaultdict(list)
             for _, id, actor in server.lines("handled"):
                 handled[id] += 1
-                proxy = int(id) % 3
-                key = int(id) % 7 if proxy == 2 else None  # as in trial.cpp
-                streams[actor, proxy, key].append(int(id))
+                streams[actor, int(id) % 3].append(int(id))
             for stream in streams.values():
                 self.assertEqual(stream, sorted(stream))
         allowed = {"replied": (1,), "unknown": (0, 1), "undelivered": (0,)}

@@ -115,6 +115,7 @@ void forwarder::on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr
   if (is_request && setup_.is_broadcast) refusal = "a broadcast has no single reply: use send instead of request";
   caller from{std::move(proxy), message->sender, message->mid, {}};
   if (is_request) from.stages.swap(message->stages);
+  const router::sender_id sender = from.sender ? from.sender->id() : 0;
 
   std::unique_lock lock(mutex_);
   const auto number = ++last_message_;
@@ -125,7 +126,7 @@ void forwarder::on_message(caf::strong_actor_ptr proxy, caf::mailbox_element_ptr
   else if (setup_.is_broadcast)
     router_.on_broadcast(steady_ms(), number, fx);
   else
-    router_.on_message(steady_ms(), number, is_request, key, fx);
+    router_.on_message(steady_ms(), number, sender, is_request, key, fx);
   carry_out(std::move(lock), fx, unit);
 }
 

@@ -27,9 +27,9 @@ class registry {
  public:
   /// `client` is a client actor, which should outlive the registry. Throws std::runtime_error if the port cannot be opened.
   registry(caf::actor_system&, caf::actor client, registry_options = {});
-  /// A planned stop. All proxies stop sending to the singletons and the registered members of this registry. These actors answer their
-  /// requests, and then get an exit message. The proxies of this registry end last. It blocks until the znodes are gone, so that other
-  /// processes take over at once, but for at most four seconds more than twice `time_to_stop`.
+  /// Performs a planned stop. All proxies stop sending to the singletons and the registered members of this registry. These actors
+  /// answer their requests, and then get an exit message. The proxies of this registry end last. The destructor blocks until the znodes
+  /// are gone, so that other processes take over at once. It blocks for at most twice `time_to_stop` plus four seconds.
   ~registry();
   registry(const registry&) = delete;
   registry& operator=(const registry&) = delete;
@@ -59,8 +59,8 @@ class registry {
                          std::move(options));
   }
 
-  /// Returns a handle that forwards each message at most once to the singleton or a member of the service at `path`. The messages of one
-  /// key are sent in order, and so are those without a key. Each request gets a reply or an error: see `may_have_been_delivered`.
+  /// Returns a handle that forwards each message at most once to the singleton or a member of the service at `path`, in order for
+  /// each sender and target, and in order for each key. Each request gets a reply or an error: see `may_have_been_delivered`.
   /// The proxy ends with an exit message, with its last handle, or with the registry or its client.
   template <class Handle = caf::actor>
   Handle proxy(std::string path, proxy_options options = {}) {
@@ -75,8 +75,8 @@ class registry {
         open_broadcast(std::move(path), system_.message_types<Handle>(), std::move(options)));
   }
 
-  /// Sends `members_changed` to the local actor `who` for each member at `path` that is or becomes reachable, and for each such member
-  /// that stops, loses its registration or becomes unreachable.
+  /// Sends `members_changed` to the local actor `who`. A member at `path` has joined once it is reachable. It has left when it stops,
+  /// loses its registration or becomes unreachable.
   ///
   /// Returns an actor that ends with `who`, or when it gets `recipes::stop` or an exit message. It need not be kept.
   caf::actor follow(std::string path, caf::actor who);

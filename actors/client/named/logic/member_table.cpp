@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 
 namespace troupe::named {
 
@@ -43,7 +44,7 @@ void member_table::add(std::int64_t now_ms, const entry_changes::entry& entry, r
     return reject({static_cast<std::int32_t>(zk::err::marshalling_error),
                    entry.znode + " is not the entry of a named actor, because it lacks address=HOST:PORT or actor=ID; "
                                  "give locks, elections and named actors separate paths"});
-  member added{.where = *found, .czxid = entry.czxid};
+  member added{.where = *found, .czxid = entry.czxid, .joining_until_ms = now_ms + spread_wait_ms};
   added.hash = mixed(stable_hash(found->name.empty() ? found->actor : found->name));
   std::ranges::set_difference(settings_.needs, found->accepts, std::back_inserter(added.lacks));
   if (!added.lacks.empty() && added.lacks.size() == settings_.needs.size())
@@ -74,6 +75,7 @@ void member_table::on_connected(std::int64_t now_ms, link_number link, router_ef
     timer_.set(spread_until_ms_, fx);
   }
   set_connected(reached, true, fx);
+  reached.joining_until_ms = 0;
   reached.was_reported = false;
   reached.pause_ms = 0;
 }
@@ -132,10 +134,11 @@ void member_table::end_request(link_number link, router_effects& fx) {
 }
 
 /// Rendezvous hashing: all proxies agree, and a change moves only the keys of one member. Of two members with the same name, the older
-/// one keeps the keys until it leaves.
+/// one keeps the keys until it leaves. A member that lacks a part of the interface gets keys only if all members do.
 const member_table::member* member_table::owner_of(std::uint64_t key) const {
-  const auto best = std::ranges::max_element(
-      members_, {}, [key](const auto& one) { return std::pair(mixed(one.second.hash ^ key), -one.second.czxid); });
+  const auto best = std::ranges::max_element(members_, {}, [key](const auto& one) {
+    return std::tuple(one.second.lacks.empty(), mixed(one.second.hash ^ key), -one.second.czxid);
+  });
   return best == members_.end() ? nullptr : &best->second;
 }
 

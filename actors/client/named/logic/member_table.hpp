@@ -16,7 +16,7 @@ std::uint64_t stable_hash(std::string_view text);
 
 class member_table {
  public:
-  /// How long the first messages wait for further members after one member was reached.
+  /// How long messages for other members wait for the first connection to a new member.
   static constexpr std::int64_t spread_wait_ms = 500;
 
   struct problem {
@@ -32,6 +32,7 @@ class member_table {
     bool is_connected = false;
     bool was_tried = false;  ///< its first dial has ended
     bool was_reported = false;
+    std::int64_t joining_until_ms = 0;  ///< 0 once it has been connected
     std::int64_t dialed_at_ms = 0;
     std::int64_t pause_ms = 0;
     std::string last_error{};

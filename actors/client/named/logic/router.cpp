@@ -4,12 +4,16 @@
 
 namespace troupe::named {
 
-void router::on_message(std::int64_t now_ms, message_number number, bool is_request,
+void router::on_message(std::int64_t now_ms, message_number number, sender_id sender, bool is_request,
                         const std::optional<std::string>& key, router_effects& fx) {
-  waiting message{.is_request = is_request, .deadline_ms = tick_timer::deadline_after(now_ms, settings_.buffer_ms)};
+  // If a tick is overdue, the buffered messages may be free to go, and must go first.
+  on_tick(now_ms, fx);
+  waiting message{.sender = sender,
+                  .is_request = is_request,
+                  .deadline_ms = tick_timer::deadline_after(now_ms, settings_.buffer_ms)};
   if (key) message.key = stable_hash(*key);
   auto& line = lanes_[message.key];
-  const auto chosen = line.buffered.empty() ? choose(now_ms, number, message.key, line) : choice{};
+  const auto chosen = choose_in_order(now_ms, number, message, line, fx);
   const auto* wanted = chosen.target == nullptr && key ? table_.owner_of(*message.key) : chosen.target;
   message.charged = account_of(wanted);
   if (chosen.failure.code != 0) {
@@ -25,6 +29,8 @@ void router::on_message(std::int64_t now_ms, message_number number, bool is_requ
     ++loads_[message.charged];
     line.buffered.push_back(number);
     buffer_.emplace(number, message);
+    ++backlogs_[sender].messages;
+    if (chosen.holds_sender) hold(message, line);
     timer_.set(message.deadline_ms, fx);
   }
   forget_if_idle(message.key);
@@ -43,8 +49,8 @@ bool router::on_reply(std::int64_t now_ms, message_number number, router_effects
   const auto line = lanes_.find(key);
   if (!key || line == lanes_.end() || line->second.open_requests != 0) return true;
   // The key may have waited for this reply in order to move to another member.
-  while (!line->second.buffered.empty() && settle_first(now_ms, line->second, fx)) continue;
-  forget_if_idle(key);
+  const auto* owner = table_.owner_of(*key);
+  if (owner != nullptr && owner->link != line->second.link) flush(now_ms, fx);
   return true;
 }
 
@@ -102,6 +108,7 @@ void router::close(router_effects& fx) {
   for (const auto& [number, message] : std::exchange(buffer_, {})) fx.fail(number, refusal_.code, refusal_.why);
   broadcaster_.fail_all(refusal_, fx);
   lanes_.clear();
+  backlogs_.clear();
   loads_.clear();
   table_.close(fx);
 }
@@ -114,7 +121,21 @@ const std::string* router::lacking_signature(const member& one, message_number n
   return nullptr;
 }
 
-router::choice router::choose(std::int64_t now_ms, message_number number, const key_hash& key, const lane& line) {
+router::choice router::choose_in_order(std::int64_t now_ms, message_number number, const waiting& message,
+                                       const lane& line, router_effects& fx) {
+  const auto sender = backlogs_.find(message.sender);
+  if (sender != backlogs_.end() && sender->second.is_held) return {.holds_sender = true};
+  if (!line.buffered.empty() && line.buffered.front() != number) return {.holds_sender = line.is_held};
+  auto chosen = choose(now_ms, number, message.key, line, fx);
+  if (chosen.target == nullptr || sender == backlogs_.end()) return chosen;
+  const auto last = sender->second.last_sent.find(chosen.target->hash);
+  if (last == sender->second.last_sent.end() || last->second < number) return chosen;
+  return {.failure = {client::code::cancelled,
+                      "the member for its key has left, and later messages have already gone to the new one"}};
+}
+
+router::choice router::choose(std::int64_t now_ms, message_number number, const key_hash& key, const lane& line,
+                              router_effects& fx) {
   if (const auto* fatal = fatal_problem()) return {.failure = *fatal};
   if (table_.is_starting(now_ms)) return {};
   if (!key || table_.is_singleton()) return choose_in_turn(number);
@@ -122,8 +143,14 @@ router::choice router::choose(std::int64_t now_ms, message_number number, const 
   if (owner == nullptr) return {};
   if (const auto* signature = lacking_signature(*owner, number))
     return {.failure = member_table::missing_signature(owner->where, *signature)};
-  const bool is_open_elsewhere = line.open_requests != 0 && line.link != owner->link;
-  return {.target = owner->is_connected && !is_open_elsewhere ? owner : nullptr};
+  if (!owner->is_connected) {
+    // A new member may already be stopping, and its keys then move again.
+    const bool is_joining = now_ms < owner->joining_until_ms;
+    if (is_joining) timer_.set(owner->joining_until_ms, fx);
+    return {.holds_sender = is_joining};
+  }
+  if (line.open_requests != 0 && line.link != owner->link) return {.holds_sender = true};
+  return {.target = owner};
 }
 
 /// A member at `max_messages` is chosen only if there is no other.
@@ -152,26 +179,36 @@ void router::release(account charged) {
   if (--found->second == 0) loads_.erase(found);
 }
 
-bool router::settle_first(std::int64_t now_ms, lane& line, router_effects& fx) {
-  const auto number = line.buffered.front();
-  const auto message = buffer_.at(number);
+void router::hold(const waiting& message, lane& line) {
+  backlogs_.at(message.sender).is_held = true;
+  line.is_held = true;
+}
+
+/// Sends or fails a buffered message, unless it still has to wait.
+void router::retry(std::int64_t now_ms, message_number number, waiting message, router_effects& fx) {
+  auto& line = lanes_.at(message.key);
   auto chosen = message.deadline_ms <= now_ms
                     ? choice{.failure = {client::code::deadline_passed, why_undelivered(message)}}
-                    : choose(now_ms, number, message.key, line);
-  if (chosen.target == nullptr && chosen.failure.code == 0) return false;
+                    : choose_in_order(now_ms, number, message, line, fx);
+  if (chosen.holds_sender) hold(message, line);
+  if (chosen.target == nullptr && chosen.failure.code == 0) return;
+  // Deadlines grow with the numbers, so an expired message is the first of its lane too.
   line.buffered.pop_front();
   buffer_.erase(number);
   release(message.charged);
+  if (--backlogs_.at(message.sender).messages == 0) backlogs_.erase(message.sender);
   if (chosen.target != nullptr)
     send(now_ms, number, message, line, *chosen.target, fx);
   else
     fx.fail(number, chosen.failure.code, std::move(chosen.failure.why));
-  return true;
+  forget_if_idle(message.key);
 }
 
 void router::send(std::int64_t now_ms, message_number number, const waiting& message, lane& line, const member& target,
                   router_effects& fx) {
   fx.verdicts.push_back({number, target.link});
+  if (const auto sender = backlogs_.find(message.sender); sender != backlogs_.end())
+    sender->second.last_sent[target.hash] = number;
   if (!message.is_request) return;
   const sent request{target.link, message.key, account_of(&target),
                      tick_timer::deadline_after(now_ms, settings_.reply_ms)};
@@ -199,12 +236,16 @@ void router::forget_if_idle(const key_hash& key) {
     lanes_.erase(found);
 }
 
-/// Goes through the messages in the order of their numbers, so that different keys also stay in order unless one of them has to wait.
+/// Goes through the buffered messages in the order of their numbers, and works out again which of them hold back others.
 void router::flush(std::int64_t now_ms, router_effects& fx) {
+  for (const auto& [number, message] : buffer_) lanes_.at(message.key).is_held = false;
+  for (auto& [id, sender] : backlogs_) {
+    sender.is_held = false;
+    std::erase_if(sender.last_sent, [this](const auto& last) { return last.second < buffer_.begin()->first; });
+  }
   for (auto next = buffer_.begin(); next != buffer_.end();) {
     const auto [number, message] = *next++;
-    auto& line = lanes_.at(message.key);
-    if (line.buffered.front() == number && settle_first(now_ms, line, fx)) forget_if_idle(message.key);
+    retry(now_ms, number, message, fx);
   }
   if (!buffer_.empty()) timer_.set(buffer_.begin()->second.deadline_ms, fx);
   if (const auto* fatal = fatal_problem()) return broadcaster_.fail_all(*fatal, fx);
@@ -235,7 +276,8 @@ std::string router::why_undelivered(const waiting& message) const {
   if (!table_.has_view()) return "the ensemble did not answer" + within;
   if (table_.members().empty()) return "no actor was registered" + within + ", or this client may not read its znode";
   const auto& wanted = message.key ? *table_.owner_of(*message.key) : table_.members().begin()->second;
-  if (message.key && wanted.is_connected) return "the former member of this key did not answer its requests" + within;
+  if (wanted.is_connected)
+    return "the message waited for a key to move, and the former member of that key did not reply" + within;
   return "no actor was reached" + within + ": " + member_table::why_unreached(wanted);
 }
 

@@ -1,9 +1,14 @@
 #pragma once
 /// The logic of a proxy: where each message goes, and when a message fails.
 ///
-/// Invariants: a message is sent at most once. The messages of one key are sent in the order of their numbers, and so are the messages
-/// without a key. A key of a service moves to another member only when it has no open request. Each request gets exactly one end:
-/// `on_reply` returns true, or a verdict fails it. Only CONNECTIONLOSS fails a request that was sent.
+/// Invariants:
+/// - A message is sent at most once.
+/// - Each member gets the messages of one sender in the order of their numbers.
+/// - The messages of one key are sent in order, and so are those without a key. A key moves only when it has no open request.
+/// - Each request gets exactly one end: `on_reply` returns true, or a verdict fails it. Only CONNECTIONLOSS fails a request that was sent.
+///
+/// A message whose key is moving holds back the later messages of its sender, so that a planned change keeps both orders. A message for
+/// an unreachable member holds back nothing, so that a failure stays local. It is cancelled if it would later arrive out of order.
 
 #include <list>
 
@@ -14,6 +19,8 @@ namespace troupe::named {
 
 class router {
  public:
+  using sender_id = std::uint64_t;
+
   /// Without heartbeats, how long a request outlives the znode of an actor that has announced no stop.
   static constexpr std::int64_t reply_grace_ms = 5'000;
 
@@ -22,8 +29,8 @@ class router {
   router& operator=(const router&) = delete;
 
   /// Numbers must grow. Messages with equal keys go to the same member of a service.
-  void on_message(std::int64_t now_ms, message_number, bool is_request, const std::optional<std::string>& key,
-                  router_effects&);
+  void on_message(std::int64_t now_ms, message_number, sender_id, bool is_request,
+                  const std::optional<std::string>& key, router_effects&);
   void on_broadcast(std::int64_t now_ms, message_number, router_effects&);
   /// Returns false if the request has failed meanwhile.
   bool on_reply(std::int64_t now_ms, message_number, router_effects&);
@@ -46,6 +53,7 @@ class router {
   using account = std::uint64_t;
 
   struct waiting {
+    sender_id sender = 0;
     bool is_request = false;
     key_hash key{};
     account charged = 0;
@@ -62,22 +70,31 @@ class router {
     std::list<message_number> buffered{};
     link_number link = 0;           ///< where the open requests are
     std::size_t open_requests = 0;  ///< 0 in the lane without a key, whose requests go to any member
+    bool is_held = false;           ///< A message that joins `buffered` holds back its sender.
   };
-  /// Neither is set if the message has to wait.
+  /// A sender that has messages in `buffer_`.
+  struct backlog {
+    std::size_t messages = 0;
+    bool is_held = false;                                 ///< Its further messages wait.
+    std::map<std::uint64_t, message_number> last_sent{};  ///< by the hash of the member
+  };
+  /// The message has to wait if neither `target` nor `failure` is set.
   struct choice {
     const member* target = nullptr;
     problem failure{};
+    bool holds_sender = false;
   };
 
   const problem* fatal_problem() const;
   const std::string* lacking_signature(const member&, message_number) const;
-  choice choose(std::int64_t now_ms, message_number, const key_hash&, const lane&);
+  choice choose_in_order(std::int64_t now_ms, message_number, const waiting&, const lane&, router_effects&);
+  choice choose(std::int64_t now_ms, message_number, const key_hash&, const lane&, router_effects&);
   choice choose_in_turn(message_number);
   account account_of(const member*) const;
   bool is_full(account) const;
   void release(account);
-  /// Returns false if the first message of the lane has to wait.
-  bool settle_first(std::int64_t now_ms, lane&, router_effects&);
+  void hold(const waiting&, lane&);
+  void retry(std::int64_t now_ms, message_number, waiting, router_effects&);
   void send(std::int64_t now_ms, message_number, const waiting&, lane&, const member&, router_effects&);
   void end_request(message_number, router_effects&);
   void forget_if_idle(const key_hash&);
@@ -93,6 +110,7 @@ class router {
   std::map<message_number, waiting> buffer_;
   std::map<message_number, sent> in_flight_;
   std::map<key_hash, lane> lanes_;
+  std::map<sender_id, backlog> backlogs_;
   std::map<account, std::size_t> loads_;  ///< the messages in `buffer_` and `in_flight_`
 };
 

@@ -10,6 +10,7 @@ constexpr std::int64_t load_ms = 20'000;
 struct totals {
   int replies = 0;
   int unknown = 0;
+  int cancelled = 0;
   int stops = 0;
 };
 
@@ -47,11 +48,13 @@ void change_something(world& all, bool with_faults, totals& seen) {
 void send_something(world& all) {
   auto& from = all.callers.at(all.random() % all.callers.size());
   const auto kind = all.below(4);
-  from.send(kind != 0, kind < 2 ? std::nullopt : std::optional(std::to_string(all.below(6))));
+  const auto sender = all.random() % 3;
+  from.send(sender, kind != 0, kind < 2 ? std::nullopt : std::optional(std::to_string(all.below(6))));
 }
 
 void check_messages(const caller& from, bool with_faults, totals& seen) {
   std::map<std::string, std::uint64_t> last_of_key;
+  std::map<std::pair<named::router::sender_id, std::size_t>, std::uint64_t> last_of_sender_and_target;
   for (const auto& entry : from.messages) {
     CAPTURE(entry.first);
     const auto& message = entry.second;
@@ -59,6 +62,11 @@ void check_messages(const caller& from, bool with_faults, totals& seen) {
     REQUIRE(message.times_handled <= 1);
     if (!with_faults) REQUIRE((message.error == 0 && message.times_handled == 1));
     if (message.error != 0 && !is_unknown) REQUIRE(message.times_handled == 0);
+    if (message.times_handled == 1) {
+      auto& last = last_of_sender_and_target[{message.sender, message.handled_by}];
+      REQUIRE(std::exchange(last, message.handled_at) < message.handled_at);
+    }
+    seen.cancelled += message.error == client::code::cancelled ? 1 : 0;
     if (!message.is_request) continue;
     REQUIRE(message.ends == 1);
     seen.unknown += is_unknown ? 1 : 0;
@@ -88,16 +96,16 @@ totals run_seeds(bool with_faults) {
   return seen;
 }
 
-TEST_CASE("joins and planned stops lose no message, fail no request, and keep the order of each key") {
+TEST_CASE("joins and planned stops lose no message, fail no request, and keep the order of each key and sender") {
   const auto seen = run_seeds(false);
   CHECK(seen.stops > 100);
   CHECK(seen.replies > 10'000);
 }
 
-TEST_CASE(
-    "with crashes and partitions each request ends once, with its reply or a true error, and keys keep their order") {
+TEST_CASE("with crashes and partitions each request ends once, with its reply or a true error, and both orders hold") {
   const auto seen = run_seeds(true);
   CHECK(seen.unknown > 100);
+  CHECK(seen.cancelled > 0);
   CHECK(seen.replies > 8'000);
 }
 

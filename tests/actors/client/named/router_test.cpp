@@ -26,7 +26,7 @@ struct router_fixture {
     }
   }
   message_number request(const std::optional<std::string>& key = {}) {
-    logic.on_message(now, ++last, true, key, fx);
+    logic.on_message(now, ++last, sender, true, key, fx);
     return last;
   }
   /// Ticks only when the router has asked for it.
@@ -67,6 +67,7 @@ struct router_fixture {
   std::map<std::string, link_number> links;
   std::int64_t now = 0;
   message_number last = 0;
+  router::sender_id sender = 1;  ///< of the next messages
 };
 
 TEST_CASE_FIXTURE(router_fixture, "messages wait for the first candidate up to the limit, and leave in order") {
@@ -163,7 +164,7 @@ TEST_CASE_FIXTURE(router_fixture, "a service gets messages in turn, and a key mo
   CHECK(route() == links.at("a"));
   CHECK(route() == links.at("a"));
   for (const auto& [key, owner] : owners)
-    if (owner == links.at("b") && last != 0) logic.on_message(now, std::exchange(last, 0) + 1, true, key, fx);
+    if (owner == links.at("b") && last != 0) logic.on_message(now, std::exchange(last, 0) + 1, sender, true, key, fx);
   CHECK(fx.verdicts.empty());
 }
 
@@ -174,12 +175,53 @@ TEST_CASE_FIXTURE(router_fixture, "a key moves after its open requests, and the 
   const auto open = request(key);
   only_verdict();
   logic.on_stopping(now, links.at("b"), fx);
-  request(key);
+  const auto moving = request(key);
+  const auto later = request("another key");
+  sender = 2;
   CHECK(route() == links.at("a"));
   CHECK(fx.drops.empty());
-  REQUIRE(logic.on_reply(now, open, fx));
-  CHECK(only_verdict().link == links.at("a"));
-  CHECK(fx.drops == std::vector{links.at("b")});
+  SUBCASE("the former member replies") { REQUIRE(logic.on_reply(now, open, fx)); }
+  SUBCASE("its connection breaks") {
+    logic.on_broken(now, links.at("b"), "reset", fx);
+    fx.verdicts.erase(fx.verdicts.begin());
+  }
+  REQUIRE(fx.verdicts.size() == 2);
+  CHECK(fx.verdicts[0].message == moving);
+  CHECK(fx.verdicts[1].message == later);
+  for (const auto& verdict : fx.verdicts) CHECK(verdict.link == links.at("a"));
+  CHECK(fx.drops.front() == links.at("b"));
+}
+
+TEST_CASE_FIXTURE(router_fixture,
+                  "a message whose member has left goes to another one, unless it would arrive out of order") {
+  publish({{"a", entry_of("a")}, {"b", entry_of("b")}});
+  connect_all();
+  const auto key = key_of("b");
+  logic.on_broken(now, links.at("b"), "reset", fx);
+  request(key);
+  sender = 2;
+  request(key);
+  sender = 1;
+  CHECK(route() == links.at("a"));
+  request(key);
+  publish({{"a", entry_of("a")}});
+  REQUIRE(fx.verdicts.size() == 3);
+  CHECK(fx.verdicts[0].code == client::code::cancelled);
+  CHECK(fx.verdicts[1].link == links.at("a"));
+  CHECK(fx.verdicts[2].link == links.at("a"));
+}
+
+TEST_CASE_FIXTURE(router_fixture, "a new member that does not answer holds back other messages only briefly") {
+  publish({{"a", entry_of("a")}, {"b", entry_of("b")}});
+  connect_all();
+  const auto key = key_of("b");
+  publish({{"a", entry_of("a")}});
+  publish({{"a", entry_of("a")}, {"b", entry_of("b")}});
+  request(key);
+  const auto later = request();
+  CHECK(fx.verdicts.empty());
+  pass(member_table::spread_wait_ms);
+  CHECK(only_verdict().message == later);
 }
 
 TEST_CASE_FIXTURE(router_fixture, "a member gets the keys of the last member with its name") {
@@ -238,6 +280,7 @@ TEST_CASE_FIXTURE(router_fixture, "a new message of an interface goes only to me
   connect_all();
   CHECK(route() == links.at("b"));
   CHECK(route() == links.at("b"));
+  for (int i = 0; i < 20; ++i) CHECK(route(std::to_string(i)) == links.at("b"));
 }
 
 TEST_CASE_FIXTURE(router_fixture, "a broadcast reaches each member once, and waits only for the unreachable one") {

@@ -85,6 +85,7 @@ void server::on_message(connection& line, named::message_number message) {
     auto& record = line.from().messages.at(message);
     ++record.times_handled;
     record.handled_at = ++world_.handled;
+    record.handled_by = number;
     if (!record.is_request) return;
     world_.after(world_.below(20) == 0 ? 3'000 : world_.below(100), [this, &line, message, life = life_] {
       if (life == life_) line.to_caller([&line, message] { line.from().on_reply(message); });
@@ -135,10 +136,10 @@ caller::caller(world& all, std::size_t own_number)
   view_.start();
 }
 
-void caller::send(bool is_request, std::optional<std::string> key) {
+void caller::send(named::router::sender_id sender, bool is_request, std::optional<std::string> key) {
   const auto message = messages.size() + 1;
-  messages[message] = {.is_request = is_request, .key = key};
-  apply([&](auto now_ms, auto& fx) { router_.on_message(now_ms, message, is_request, key, fx); });
+  messages[message] = {.sender = sender, .is_request = is_request, .key = key};
+  apply([&](auto now_ms, auto& fx) { router_.on_message(now_ms, message, sender, is_request, key, fx); });
 }
 
 void caller::on_lookup_reply(named::link_number link, bool is_found) {

@@ -20,10 +20,12 @@ class caller;
 
 /// One message, and all that has happened to it.
 struct message_record {
+  named::router::sender_id sender = 0;
   bool is_request = false;
   std::optional<std::string> key{};
   int times_handled = 0;
   std::uint64_t handled_at = 0;  ///< the position among all handled messages
+  std::size_t handled_by = 0;    ///< the number of the server
   int ends = 0;
   std::int32_t error = 0;
 };
@@ -108,7 +110,7 @@ class caller {
  public:
   caller(world&, std::size_t number);
 
-  void send(bool is_request, std::optional<std::string> key);
+  void send(named::router::sender_id, bool is_request, std::optional<std::string> key);
   void on_lookup_reply(named::link_number, bool is_found);
   void on_reply(named::message_number);
   void on_stopping(named::link_number);
