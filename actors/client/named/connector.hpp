@@ -15,7 +15,7 @@
 
 namespace troupe::named {
 
-/// Gets the news of its links on the connector's thread. Nothing follows `on_broken`.
+/// The connector calls these methods on its own thread. `on_broken` is the last call for a link.
 class link_owner {
  public:
   virtual void on_connected(link_number, const caf::actor& target) = 0;

@@ -65,7 +65,7 @@ class member_table {
   const member* next_in_turn(const std::function<bool(const member&)>& qualifies);
   /// True while messages should wait, because further members are about to be reached.
   bool is_starting(std::int64_t now_ms) const { return untried_ != 0 && now_ms < spread_until_ms_; }
-  /// Set if the path has entries, and none of them is usable.
+  /// Returns a problem if the path has entries and none of them is usable, or else null.
   const problem* only_problem() const;
   const link_state* find_link(link_number) const;
   const std::map<std::string, member>& members() const { return members_; }

@@ -70,7 +70,7 @@ class router {
     std::list<message_number> buffered{};
     link_number link = 0;           ///< where the open requests are
     std::size_t open_requests = 0;  ///< 0 in the lane without a key, whose requests go to any member
-    bool is_held = false;           ///< A message that joins `buffered` holds back its sender.
+    bool is_held = false;           ///< A message here holds back its sender, so each later message here does too.
   };
   /// A sender that has messages in `buffer_`.
   struct backlog {

@@ -22,7 +22,7 @@ struct router_settings {
   std::int64_t reply_ms = 0;
   /// False: nothing reports a dead connection, so a request ends soon after its actor has lost its znode without notice.
   bool has_heartbeats = true;
-  /// The turns begin after this znode. Without a random start, all short-lived proxies would use the same member.
+  /// The round robin begins after this znode. Without a random start, all short-lived proxies would use the same member.
   std::string first_turn{};
   /// Whether a message has the argument types of a signature.
   std::function<bool(message_number, const std::string& signature)> matches{};
@@ -74,7 +74,7 @@ class tick_timer {
     fx.tick_at_ms = time_ms;
   }
 
-  /// After true, the caller must set the timer again for all that remains.
+  /// If this returns true, the caller must set the timer again for its remaining deadlines.
   bool expire(std::int64_t now_ms) {
     if (now_ms < time_ms_) return false;
     time_ms_ = INT64_MAX;
