@@ -56,6 +56,10 @@ class Init(harness.CommandTest):
         self.assertEqual(self.node_conf("2001:db8::3"), self.node_conf("zoo1").replace("\nid = 1\n", "\nid = 3\n"))
         self.assertEqual(self.files()["nodes/2001:db8::3/peer-secret"], self.files()["nodes/zoo1/peer-secret"])
 
+    def test_a_later_run_lists_a_machine_that_it_does_not_name(self):
+        self.init("zoo1", "zo2")
+        self.assertIn("zoo1, zo2, zoo2 (new). To drop one, delete its line in prod/members", self.init("zoo1", "zoo2"))
+
     def test_edited_files_apply_as_an_editor_saves_them(self):
         self.init("zoo1", "zoo2", "zoo3")
         for name, edit in (("common.conf", lambda text: text + 'memory = "4GiB" ; ours\n[scheduler]\nmax-threads = 3'),

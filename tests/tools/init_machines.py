@@ -60,7 +60,7 @@ class Production(harness.EnsembleTest):
 
     def test_the_node_can_read_its_files_but_not_change_them_and_other_users_read_no_secret(self):
         listing = self.machines.sh("cd /etc/troupe && stat -c '%n %U:%G %a' . *", "zoo2")
-        self.assertEqual(listing.splitlines(), [". root:troupe 755", "backup.key root:troupe 640", "ca.pem root:troupe 644",
+        self.assertEqual(listing.splitlines(), [". root:root 755", "backup.key root:troupe 640", "ca.pem root:troupe 644",
                                                 "node.conf root:troupe 644", "node.pem root:troupe 640", "peer-secret root:troupe 640"])
 
     def test_every_port_uses_tls(self):
@@ -77,6 +77,16 @@ class Production(harness.EnsembleTest):
                     for login in ("", "--tls-ca=prod/ca.pem", "--tls-ca=prod/ca.pem --tls-certificate=other/admin.pem")]
         self.assertEqual([attempt.wait() for attempt in attempts], [1, 1, 1])
         self.assertNotIn("intruder", self.machines.sh(cli("admin", "ls /")))
+
+    def test_the_line_of_another_directory_replaces_no_secret(self):
+        """As after `troupe init` in the wrong working directory, or after the loss of prod."""
+        listing = "sha256sum /etc/troupe/*"
+        before = self.machines.sh(listing, "zoo1")
+        line = re.search(r"(?m)^  (\S.*)", self.machines.sh("troupe init --dir=mistake --repository=/backups zoo1"))[1]
+        refused = self.machines.run(line)
+        self.assertEqual(self.machines.sh(listing, "zoo1"), before)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("/etc/troupe/backup.key: FAILED", refused.stdout)
 
     def test_the_application_gets_in_and_only_the_administrator_is_a_superuser(self):
         self.machines.sh(cli("admin", "create /locked secret x509:CN=other:r"))

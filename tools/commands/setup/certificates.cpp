@@ -97,7 +97,7 @@ std::string common_name(const std::string& name) {
   return name.substr(0, longest - suffix.size()) + suffix;
 }
 
-/// Each CA has a name of its own, so that an old and a new CA can be trusted together.
+/// Each CA has a unique name, so that an old and a new CA can be trusted together.
 std::string new_ca_name() {
   std::array<unsigned char, 6> random{};
   require(RAND_bytes(random.data(), static_cast<int>(random.size())) == 1, "cannot generate a random number");

@@ -10,6 +10,7 @@
 #include "base/secret_file.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
+#include "persistence/backup/repository/sha256.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/setup/certificates.hpp"
@@ -20,6 +21,8 @@
 namespace troupe::tools::setup {
 
 namespace {
+
+const std::string checksums_file = "secrets.sha256";
 
 struct init_options {
   init_request request;
@@ -51,36 +54,59 @@ void require_earlier_secrets(const std::filesystem::path& directory, const init_
   }
 }
 
+/// In the format of sha256sum.
+std::string checksum_line(const std::string& content, const std::string& file) {
+  backup::sha256 sum;
+  sum.add(content);
+  return sum.text() + "  " + file + "\n";
+}
+
 void write_plan(const std::filesystem::path& directory, const init_plan& plan, int days) {
   std::vector<node_place> places;
   places.reserve(plan.machines.size());
   for (const auto& one : plan.machines) places.push_back({{one.host}, one.directory});
   write_certificates(directory, places, days);
+  // `sha256sum --ignore-missing` fails if no listed file exists, as on a new machine. So the list begins with /dev/null.
+  auto checksums = checksum_line("", "/dev/null");
   for (const auto& secret : plan.secrets) {
     const auto file = directory / secret.file_name;
     if (!std::filesystem::exists(file)) write_file(file, peer::new_secret() + "\n", secret_mode);
     const auto bytes = read_secret_file(file);
     for (const auto& one : plan.machines) write_file(one.directory / secret.file_name, bytes, secret_mode);
+    checksums += checksum_line(bytes, "/etc/troupe/" + secret.file_name);
   }
+  write_file(directory / checksums_file, checksums, secret_mode);
   for (const auto& one : plan.machines) write_file(one.directory / "node.conf", one.node_conf, public_mode);
   if (!plan.prometheus_job.empty()) write_file(directory / "prometheus.yml", plan.prometheus_job, public_mode);
-  // These two come last, because they make a later run demand the secrets.
+  // These two files come last: once they exist, a later run refuses to create a missing secret.
   write_file(directory / members_file, plan.members, public_mode);
   write_file(directory / settings_file, plan.settings, public_mode);
 }
 
+/// The line first checks that it replaces no secret, because a machine may have the only copy of the key of existing backups.
 /// The archive carries the owners and modes, because the user who runs `init` cannot give files to the user troupe.
 /// On a machine without the group troupe, the files get the group 0.
-std::string installation_line(const machine& one) {
-  return "tar -cC " + status::shell_word(one.directory.string()) + " --owner=0 --group=troupe:0 --mode=g+r . | ssh " +
-         one.host +
-         " 'sudo tar -xmC /etc/troupe && sudo systemctl enable troupe && sudo systemctl reload-or-restart troupe'";
+std::string installation_line(const std::filesystem::path& directory, const machine& one) {
+  const auto ssh = "ssh " + one.host;
+  return ssh + " 'sudo sha256sum -c --quiet --ignore-missing' < " +
+         status::shell_word((directory / checksums_file).string()) + " && tar -cC " +
+         status::shell_word(one.directory.string()) + " --owner=0 --group=troupe:0 --mode=g+r . | " + ssh +
+         " 'sudo tar -xmC /etc/troupe --no-overwrite-dir && sudo systemctl enable troupe && sudo systemctl "
+         "reload-or-restart troupe'";
+}
+
+/// A later run only adds machines. Without this list, a misspelled host of an earlier run would stay a member unnoticed.
+void print_machines(std::ostream& out, const std::filesystem::path& directory, const init_plan& plan) {
+  const auto name = [](const machine& one) { return one.host + (one.is_new ? " (new)" : ""); };
+  out << "\nThe machines are " << joined(plan.machines, ", ", name) << ". To drop one, delete its line in "
+      << (directory / members_file).string() << ", and run this command again.\n"
+      << "If that node has already run, first remove it with `troupe member remove`.\n";
 }
 
 void print_member_changes(std::ostream& out, const init_plan& plan) {
   const auto& first = plan.machines.front();
   if (first.is_new || !plan.machines.back().is_new) return;
-  out << "\nIf the ensemble has already run, then add each new node to it:\n\n";
+  out << "\nIf the ensemble is already running, also add each new node to it:\n\n";
   for (const auto& one : plan.machines) {
     if (!one.is_new) continue;
     const auto command = "sudo troupe member add " + std::to_string(one.id) + " " +
@@ -102,8 +128,12 @@ void print_instructions(std::ostream& out, const init_options& options, const in
                 ? "Each machine must mount " + *repository + ", and the user troupe must be able to write there.\n"
                 : "Each machine needs credentials for " + *repository + ", such as AWS keys in /etc/default/troupe.\n");
   }
-  out << "\nWith Troupe's package on the machines, these lines install the files, and start or reload each node:\n\n";
-  for (const auto& one : plan.machines) out << "  " << installation_line(one) << "\n";
+  if (!plan.is_first_run) print_machines(out, directory, plan);
+  out << "\nInstall Troupe's package on each machine. Then these lines copy the files, and start or reload each "
+         "node:\n\n";
+  for (const auto& one : plan.machines) out << "  " << installation_line(directory, one) << "\n";
+  out << "\nIf a line prints FAILED, it has changed nothing: the machine already has other secrets. Run `troupe init`\n"
+         "with the --dir from which that machine was set up.\n";
   if (plan.adds_settings)
     out << "\nA reload does not apply most settings. If the nodes were already running, then run\n"
            "`sudo systemctl restart troupe` on one machine at a time.\n";

@@ -36,7 +36,7 @@ std::string checked_host(const std::string& given, const std::string& place) {
                       "' is not a host name or IP address: give each machine separately, without a port or a user");
   if (host == administrator || host == application)
     throw usage_error(place + ": '" + host +
-                      "' is the name in a client's certificate: give the machine's full name or its IP address");
+                      "' is reserved for a client's certificate: give the machine's full name or its IP address");
   return host;
 }
 
@@ -170,7 +170,8 @@ node_config checked_config(const std::string& settings, const std::vector<machin
   if (!read.errors.empty()) throw usage_error(joined(read.errors, "\n"));
   for (const std::string key : {"id", "members"}) {
     if (has_key(settings, key))
-      throw usage_error("'" + key + "' follows from the machines: do not set it with --set or in " + file.string());
+      throw usage_error("'" + key + "' is derived from the list of machines: do not set it with --set or in " +
+                        file.string());
   }
   return std::move(read.config);
 }
