@@ -38,6 +38,15 @@ class DefaultEnsemble(harness.CommandTest):
         self.assertIn("x509: ", out)
         self.assertNotIn("super", out)
 
+        # Neither the wait for the default server nor a session with another server gets the node's address or its TLS.
+        self.assertEqual(harness.run("cli", "-waitforconnection", "-timeout", "300", "whoami")[0], 1)
+        plain = f"--dir={self.dir}/plain"
+        self.addCleanup(harness.run, "down", plain)
+        self.assertEqual(harness.run("up", plain, "--nodes=1", "--base-port=2191", "--set=ballast=false")[0], 0)
+        code, out, err = harness.run("cli", "connect 127.0.0.1:2191; whoami")
+        self.assertEqual(code, 0, err)
+        self.assertNotIn("x509", out)
+
 
 if __name__ == "__main__":
     harness.main()

@@ -142,6 +142,18 @@ class EverySubcommand(secured.SecuredTest):
         self.troupe("cli", server, "ls", "/", prints="this port requires TLS; give --tls-ca", code=1)
         self.troupe("export", "--server=" + self.ensemble.host(2), prints="this port requires TLS", code=1)
 
+    def test_the_files_of_a_node_apply_to_other_addresses_only_on_request(self):
+        """The server at such an address may have no TLS, even if the node's TLS port has the same number."""
+        for node in self.ensemble.nodes:
+            self.troupe("cli", self.config(node), "--server=" + self.ensemble.host(1), "--node-tls", "whoami", prints="x509: CN=localhost")
+        self.troupe("cli", self.config(3), "--server=" + self.ensemble.host(3), "whoami", prints="add --node-tls", code=1)
+        self.troupe("status", "--server=" + self.ensemble.host(1), "--node-tls", prints="needs --config-file", code=2)
+
+    def test_an_empty_repository_is_not_that_of_this_machine(self):
+        with unittest.mock.patch.dict(os.environ, TROUPE_OPTIONS=self.config(1)):
+            for command in (["backup prune", "--keep=1"], ["undelete", "/a"]):
+                self.troupe(*command, "--repository", "", prints="--repository", code=2)
+
     def test_a_session_has_the_identity_that_the_user_has_chosen(self):
         app = "--tls-certificate=" + self.ensemble.certificate("app")
         for node in self.ensemble.nodes:
@@ -210,7 +222,7 @@ class EverySubcommand(secured.SecuredTest):
     @runs("member sync", "member promote", "member check")
     def test_the_ensemble_shrinks_to_one_node_and_grows_again(self):
         """The pods of the chart run the first two commands, with a separate key at a port that needs a certificate."""
-        self.troupe("member check", self.config(2), "--server=" + self.ensemble.host(2))
+        self.troupe("member check", self.config(2), "--server=" + self.ensemble.host(2), "--node-tls")
         address = {one["id"]: one["address"] for one in self.json_of("member list", self.config(2))["members"]}
         self.troupe("transfer-leader", "--node=2", self.config(2))
         one_node = '--set=members=[{id = 2, address = "%s"}]' % address[2]

@@ -94,7 +94,7 @@ std::string advice_for(const connection_lost& lost) {
   if (dynamic_cast<const unknown_outcome*>(&lost) != nullptr)
     return "Check the outcome before you retry: get, stat and ls work as soon as a server is available";
   if (dynamic_cast<const zkclient::tls_required*>(&lost) != nullptr)
-    return "On the machine of a node, --config-file=FILE uses that node's TLS files";
+    return "On a node's machine, --config-file=FILE uses that node's TLS files; beside --server, add --node-tls";
   if (dynamic_cast<const zkclient::connection_closed*>(&lost) != nullptr)
     return "A server that closes the connection immediately has no quorum, or `troupe migrate back` holds its writes "
            "and new sessions. `troupe status --server=HOST:PORT` shows which";

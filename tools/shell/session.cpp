@@ -115,6 +115,7 @@ session::session(session_options options, listener to) : options_(std::move(opti
 
 void session::open(const std::string& servers) {
   close();
+  if (options_.is_tls_implicit && servers != options_.servers) options_.tls = {};
   options_.servers = servers;
   const auto slash = servers.find('/');
   below_ = slash == std::string::npos ? "" : servers.substr(slash);

@@ -46,6 +46,7 @@ struct session_options {
   std::vector<client_options::identity> identities;
   zkclient::sasl_login sasl;
   zkclient::client_tls tls;
+  bool is_tls_implicit = false;  ///< the user has not asked for `tls`, so it does not apply to other servers
 };
 
 class session {

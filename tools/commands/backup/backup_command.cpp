@@ -72,8 +72,9 @@ node_source reported_configuration(const status::deployment& node) {
 }
 
 /// With only --server, the repository is that of the node which answers there.
-void find_repository(backup_options& o) {
-  if (!o.place.is_named() && o.data.empty()) o.ensemble.default_to_local_node();
+void find_repository(backup_options& o, bool has_repository_option) {
+  // An empty --repository, as from an unset variable in a script, must not lead to the backups of this machine's node.
+  if (!o.place.is_named() && !has_repository_option && o.data.empty()) o.ensemble.default_to_local_node();
   complete(o.place, o.ensemble);
   if (o.place.is_named() || !o.ensemble.is_named()) return;
   const auto node = find_local_node(o.ensemble);
@@ -271,7 +272,7 @@ run_command add_backup(CLI::App& app) {
   auto* serving = add_service(*command, *service);
   return [=] {
     if (*serving) backup_service::run(*service);
-    find_repository(*options);
+    find_repository(*options, command->get_subcommands().front()->count("--repository") != 0);
     if (*now || *initializing || *pruning) require_writable_repository(*options);
     if (*initializing || *pruning) require_no_drill(options->place);
     if (*now) return take_now(*options);

@@ -152,12 +152,12 @@ void identify_target(const ensemble_options& ensemble, backup::undelete_request&
   // The connection that follows reports a server that cannot be reached.
 }
 
-int undelete_command(undelete_arguments& given) {
+int undelete_command(undelete_arguments& given, bool has_repository_option) {
   auto& request = given.options.request;
   if (!tree::valid_path(request.path))
     throw usage_error("'" + request.path + "' is not a path; one looks like /app/config");
-  // Beside a repository that the user has named, the node of this machine is only the target.
-  if (!given.place.is_named()) given.ensemble.default_to_local_node();
+  // If the user has given --repository, even an empty one, this machine's node is only the target, and not also the source.
+  if (!given.place.is_named() && !has_repository_option) given.ensemble.default_to_local_node();
   if (auto target = given.ensemble; !target.default_to_local_node())
     throw usage_error(
         "undelete: --server=HOST:PORT is missing: the running ensemble (or --config-file, --zoo-cfg, --dir)");
@@ -237,7 +237,7 @@ run_command add_undelete(CLI::App& app) {
   command->add_flag("--dry-run", options->dry_run, "only prints what would change");
   command->add_flag("--yes", options->yes, "does not ask for confirmation on a terminal");
   shorten_help(*command, {"--at", "--delete", "--server"});
-  return [given] { return undelete_command(*given); };
+  return [given, command] { return undelete_command(*given, command->count("--repository") != 0); };
 }
 
 }  // namespace troupe::tools

@@ -23,7 +23,7 @@ void add_operator_token(const node_config& config, zkclient::client_options& to)
 
 void add_node_address(const node_config& config, zkclient::client_options& to) {
   auto port = port_of(config, to.tls);
-  // Kerberos takes the server's principal from the dialed name, and the scheme `ip` sees the address that it leads to.
+  // The node's name comes before loopback, because Kerberos derives the server's principal from the dialed name.
   const auto& name = port.tls.configured.back().member_host;
   if (port.uses_tls() && !name.empty() && name != port.where.host)
     append_item(to.servers, ",", endpoint{name, port.where.port}.text());
@@ -34,16 +34,6 @@ void add_node_address(const node_config& config, zkclient::client_options& to) {
 void require_ca_for_certificate(const zkclient::client_tls& tls) {
   if (!tls.certificate.empty() && !tls.is_used())
     throw usage_error("--tls-certificate needs --tls-ca=FILE; without it the connection would not use TLS");
-}
-
-/// All nodes are assumed to have the same TLS port. A port that serves clients with and without TLS does not count.
-bool are_tls_ports(const std::string& servers, const node_config& config) {
-  if (config.secure_client_port == 0 || config.secure_client_port == config.client_port) return false;
-  const auto suffix = ":" + std::to_string(config.secure_client_port);
-  std::istringstream list(servers.substr(0, servers.find('/')));
-  for (std::string one; std::getline(list, one, ',');)
-    if (!one.ends_with(suffix)) return false;
-  return true;
 }
 
 zkclient::sasl_login sasl_login_of(const ensemble_options& options) {
@@ -102,6 +92,8 @@ void ensemble_options::add_to(CLI::App& command) {
   command.add_option("--tls-certificate", tls.certificate, "the client certificate, with its key")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_CERTIFICATE");
+  command.add_flag("--node-tls", uses_node_tls, "uses TLS at --server, with the files of the configured node")
+      ->needs("--server");
 }
 
 bool ensemble_options::default_to_local_node() {
@@ -114,9 +106,14 @@ bool ensemble_options::default_to_local_node() {
 
 zkclient::client_tls ensemble_options::tls_of_servers() const {
   auto result = tls;
-  if (!node.empty() && directory.empty() && !tls.is_used()) {
+  if (uses_node_tls) {
+    if (node.empty())
+      throw usage_error("--node-tls needs --config-file=FILE or --zoo-cfg=FILE of a node of the ensemble at --server");
     const auto config = config_of(node);
-    if (are_tls_ports(servers, config)) result = tls_port_of(config, tls).tls;
+    if (config.secure_client_port == 0)
+      throw usage_error("--node-tls: " + node.file().string() +
+                        " has no TLS port for clients; give --tls-ca=FILE instead");
+    result = tls_port_of(config, tls).tls;
   }
   require_ca_for_certificate(result);
   return result;
@@ -126,7 +123,7 @@ zkclient::client_options ensemble_options::connection() const {
   auto named = *this;
   if (!named.default_to_local_node())
     throw usage_error(
-        "no ensemble was specified, and this user can read no configuration of a node on this machine: use "
+        "no ensemble was specified, and this machine has no node whose configuration you can read: use "
         "--config-file=FILE or --zoo-cfg=FILE of one of its nodes, --dir=DIR of `troupe up`, or --server=HOST:PORT");
   auto result = named.connection_without_peer_secret();
   if (!directory.empty())

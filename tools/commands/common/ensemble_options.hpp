@@ -21,6 +21,7 @@ struct ensemble_options {
   std::string kerberos_service;      ///< empty: no Kerberos
   std::filesystem::path jaas;
   zkclient::client_tls tls;
+  bool uses_node_tls = false;  ///< --node-tls
 
   /// This object must outlive the parsing.
   void add_to(CLI::App& command);
@@ -29,17 +30,17 @@ struct ensemble_options {
 
   bool wants_tls() const { return !tls.authorities.empty() || !tls.certificate.empty(); }
 
-  /// If no ensemble is named, names that of this machine's node. Returns false if there is still none.
+  /// If the user has named no ensemble, takes the configuration of this machine's node. Returns false if there is none.
   bool default_to_local_node();
 
-  /// The TLS for the addresses in --server. Without --tls-ca, the files of the configured node apply if the addresses have the
-  /// number of its TLS port. Throws usage_error.
+  /// The TLS files for the addresses in --server: those of the user, or with --node-tls those of the configured node.
+  /// Throws usage_error.
   zkclient::client_tls tls_of_servers() const;
 
   /// Addresses, logins and TLS files; those of this machine's node if no ensemble is named. A configuration with a peer-secret
   /// also makes the client a superuser. Throws usage_error.
   zkclient::client_options connection() const;
-  /// The same with only the user's logins. An ensemble must be named.
+  /// Like `connection`, but with only the user's logins. An ensemble must be named.
   zkclient::client_options connection_without_peer_secret() const;
 };
 

@@ -116,7 +116,7 @@ endpoint on_this_machine(endpoint address) {
 word_port port_of(const node_config& config, zkclient::client_tls given) {
   if (config.secure_client_port != 0 && (config.client_port == 0 || !given.authorities.empty()))
     return tls_port_of(config, std::move(given));
-  // The user's TLS files apply at a port without TLS too, which then fails: no command steps down by itself.
+  // The user's TLS files also apply at a port without TLS. The connection then fails, and never falls back to clear text.
   const auto where = on_this_machine(config.clients());
   given.configured.push_back({where, member_host_of(config)});
   return {where, std::move(given)};
@@ -129,7 +129,7 @@ word_port tls_port_of(const node_config& config, zkclient::client_tls given) {
     port.load_node_files = [files = config.tls, own = given.certificate](bool presents_node_certificate) {
       return tls_setup_of_node(files, own, presents_node_certificate);
     };
-  // With a separate key, sessions of earlier releases had no certificate. Where the port admits them, they keep that identity.
+  // With a separate key, sessions of earlier releases presented no certificate. They keep that identity, unless the port needs one.
   port.is_node_identity_of_sessions =
       config.tls.key == config.tls.certificate || config.tls.of_clients == tls::demand::need;
   given.configured.push_back(std::move(port));

@@ -34,7 +34,7 @@ std::vector<tls::certificate_ptr> readable_authorities(const tls::settings& file
   return {};
 }
 
-/// Has the node's certificate and key, and trusts nobody yet.
+/// The context has the node's certificate and key, and no trusted CAs yet.
 std::shared_ptr<SSL_CTX> context_with_node_key(tls::settings files) {
   files.of_clients = tls::demand::none;
   return tls::load(files, tls::other_end::node).context;

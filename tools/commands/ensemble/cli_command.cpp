@@ -84,13 +84,15 @@ class command_line_options {
     }
   }
 
-  /// The default server of ZooKeeper's shell takes precedence: it may be ZooKeeper, beside a node that mirrors it.
+  /// Takes this machine's node only if nothing listens at the default server, which may be a ZooKeeper that the node mirrors.
+  /// -waitforconnection waits for the default server to start.
   bool choose_local_node() {
     constexpr int timeout_ms = 1000;
     auto local = ensemble_;
-    if (shell.like_zkcli || !local.default_to_local_node()) return false;
+    if (shell.like_zkcli || shell.session.patient || !local.default_to_local_node()) return false;
     if (zkclient::accepts_connections(parse_servers(shell.session.servers).front(), timeout_ms)) return false;
     ensemble_.node = std::move(local.node);
+    shell.session.is_tls_implicit = !ensemble_.wants_tls();
     return true;
   }
 

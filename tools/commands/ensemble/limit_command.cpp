@@ -33,8 +33,8 @@ struct stored_limits {
 [[noreturn]] void fail_on_limits(zk::err error) {
   if (error == zk::err::no_auth)
     throw std::runtime_error(
-        "only a superuser may see or change limits: use --config-file or --dir of an ensemble with a peer-secret, or "
-        "--auth with the user of super-digest");
+        "only a superuser may see or change limits: use --config-file or --dir of an ensemble with a peer-secret, "
+        "--auth with the user of super-digest, or --tls-certificate with the certificate of x509-super-user");
   if (error == zk::err::system_error)
     throw std::runtime_error(
         "the ensemble refuses writes, because the disks of a quorum are nearly full: free space first, or put the "

@@ -74,7 +74,7 @@ std::string why_refused(zk::err e) {
   switch (e) {
     case zk::err::no_auth:
       return "only a superuser may do this: use --auth=super:PASSWORD, or --config-file=FILE of a node whose "
-             "peer-secret you can read";
+             "peer-secret you can read, or --tls-certificate with the certificate of x509-super-user";
     case zk::err::reconfig_in_progress:
       return "another membership change is in progress: retry when it has finished";
     case zk::err::bad_version:

@@ -78,7 +78,7 @@ const char* nothing_known(const why_options& options) {
   return options.session.empty() ? "There were no events" : "No node has events of this session";
 }
 
-/// As the best informed of the nodes sees it. It has no findings if no node reports it.
+/// The status as the best informed node sees it. It is empty if no node reports a status.
 status::ensemble_status current_status(const std::vector<http_port>& ports) try {
   operations::named_ensemble named;
   for (const auto& port : ports) named.nodes.push_back({.http = port});
