@@ -125,7 +125,9 @@ void print_instructions(std::ostream& out, const init_options& options, const in
       << "Keep that directory secret, and keep a copy of it: it has the keys of the ensemble.\n";
   if (const auto& repository = options.request.repository) {
     out << (repository->starts_with('/')
-                ? "Each machine must mount " + *repository + ", and the user troupe must be able to write there.\n"
+                ? "Each machine must mount " + *repository +
+                      ", and the user troupe must be able to write there.\n"
+                      "That user needs the same numeric id on all machines; compare `id -u troupe`.\n"
                 : "Each machine needs credentials for " + *repository + ", such as AWS keys in /etc/default/troupe.\n");
   }
   if (!plan.is_first_run) print_machines(out, directory, plan);
