@@ -25,6 +25,7 @@ struct Deployment {
   issuedCertificates @6 :List(Text);
   isDrill @7 :Bool;
   container @8 :Text;
+  migrationRisks @9 :List(Text);
 }
 
 struct LearnerReport {

@@ -4,10 +4,13 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <openssl/ssl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <sstream>
 #include <system_error>
 #include <thread>
 
@@ -15,6 +18,7 @@
 #include "actors/config/credentials.hpp"
 #include "actors/config/mirror_config.hpp"
 #include "actors/io/socket.hpp"
+#include "actors/io/tls_names.hpp"
 #include "actors/kerberos/acceptor.hpp"
 #include "base/socket_address.hpp"
 #include "persistence/directory/directory_state.hpp"
@@ -212,6 +216,25 @@ std::vector<std::string> unusable_files(const node_config& config) {
   check_credentials(config, errors);
   check_audit_file(config.audit_file, errors);
   return errors;
+}
+
+std::string peer_certificate_mismatch(const node_config& config) {
+  if (config.link_tls.certificate.empty() || !config.link_verifies_names || config.alone()) return {};
+  const auto own = tls::load(config.link_tls, tls::other_end::node);
+  auto* certificate = SSL_CTX_get0_certificate(own.context.get());
+  const auto names = io::certificate_names(certificate);
+  const auto host = std::ranges::find(config.members, config.id, &member_config::id)->address.host;
+  if (host != "0.0.0.0" && host != "::") {
+    if (io::is_certificate_for(certificate, host)) return {};
+    return "its peers know it as " + host + ", but its certificate is for " + names;
+  }
+  // This line does not say how the peers know this node, but they will name it as this file names them.
+  const auto has_address = [](const member_config& member) { return is_numeric_host(member.address.host); };
+  if (!std::ranges::all_of(config.members, has_address)) return {};
+  std::istringstream list(names);
+  for (std::string name; std::getline(list >> std::ws, name, ',');)
+    if (is_numeric_host(name)) return {};
+  return "the members have IP addresses, but its certificate is for " + names;
 }
 
 std::vector<std::string> preflight(const node_config& config, std::int64_t patience_ms) {

@@ -145,11 +145,12 @@ void report_unread_flags(translation& to) {
     if (const char* value = std::getenv(variable)) report_unread_flags_in(to, variable, value);
 }
 
+void read_dynamic_file(translation& to) {
+  if (const auto dynamic = to.text("dynamicConfigFile"); !dynamic.empty()) to.read_file(to.locate(dynamic));
+}
+
 void translate_all(translation& to) {
-  if (const auto dynamic = to.text("dynamicConfigFile"); !dynamic.empty()) {
-    to.dynamic_file = to.locate(dynamic);
-    to.read_file(to.dynamic_file);
-  }
+  read_dynamic_file(to);
   if (!to.errors.empty()) return;
   const auto self = translate_ensemble(to);
   translate_times(to);
@@ -160,6 +161,22 @@ void translate_all(translation& to) {
   translate_access(to, self);
   to.judge_remaining_keys();
   report_unread_flags(to);
+}
+
+zoo_cfg_result read_translation(translation& to, const std::vector<std::string>& settings,
+                                const node_actor_config& caf) {
+  zoo_cfg_result result{{}, std::move(to.remarks), std::move(to.directories)};
+  for (const auto& [key, value] : to.settings) result.translated[key] = value_text(value);
+  for (const auto* key : {"admin.enableServer", "admin.serverPort", "admin.serverAddress"})
+    result.names_admin_server |= !to.peek(key).empty();
+  caf::settings content;
+  content["troupe"] = caf::config_value{std::move(to.settings)};
+  for (auto& error : override_settings(settings, content, to.places)) to.errors.push_back(std::move(error));
+  if (to.errors.empty())
+    result.loaded = read_settings(content, to.file().string(), to.places, to.directory(), caf.options());
+  else
+    result.loaded.errors = std::move(to.errors);
+  return result;
 }
 
 }  // namespace
@@ -175,12 +192,16 @@ zoo_cfg_result load_zoo_cfg(const std::filesystem::path& file, node_actor_config
   flags.insert(flags.end(), definitions.begin(), definitions.end());
   zoo::translation to(file, flags, settings);
   zoo::translate_all(to);
-  caf::settings content;
-  content["troupe"] = caf::config_value{std::move(to.settings)};
-  for (auto& error : override_settings(settings, content, to.places)) to.errors.push_back(std::move(error));
-  if (!to.errors.empty()) return {{{}, std::move(to.errors)}, std::move(to.remarks)};
-  return {read_settings(content, file.string(), to.places, to.directory(), caf.options()), std::move(to.remarks),
-          std::move(to.directories), std::move(to.dynamic_file)};
+  return zoo::read_translation(to, settings, caf);
+}
+
+zoo_cfg_result load_zoo_cfg_ensemble(const std::filesystem::path& file) {
+  // With this setting, the translation does not judge the data in dataDir.
+  const std::vector<std::string> settings{"data-dir=unused"};
+  zoo::translation to(file, {}, settings);
+  zoo::read_dynamic_file(to);
+  if (to.errors.empty()) zoo::translate_ensemble(to);
+  return zoo::read_translation(to, settings, node_actor_config());
 }
 
 }  // namespace troupe

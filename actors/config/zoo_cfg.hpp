@@ -3,6 +3,7 @@
 /// the folder `troupe` of the dataDir, apart from ZooKeeper's.
 
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,9 @@ struct zoo_cfg_result {
   configuration_result loaded;
   std::vector<std::string> remarks;                  ///< one line each: what has no effect, and why
   std::vector<std::filesystem::path> directories{};  ///< dataDir, and then dataLogDir if the file has one
-  std::filesystem::path dynamic_file{};
+  /// The keys of a node.conf that says the same, with their values in the syntax of that file. It lacks those of `settings`.
+  std::map<std::string, std::string> translated{};
+  bool names_admin_server = false;  ///< a key asks for the admin port, which otherwise is only ZooKeeper's default
 };
 
 /// Reads the file, the dynamic file and the JAAS file that it names, and `myid` in its dataDir.
@@ -23,5 +26,8 @@ struct zoo_cfg_result {
 zoo_cfg_result load_zoo_cfg(const std::filesystem::path& file, node_actor_config& caf,
                             const std::vector<std::string>& settings = {},
                             const std::vector<std::string>& definitions = {});
+
+/// Only the directories, the members and the id, which need neither the system properties nor the key stores.
+zoo_cfg_result load_zoo_cfg_ensemble(const std::filesystem::path& file);
 
 }  // namespace troupe

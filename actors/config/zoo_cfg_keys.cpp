@@ -128,7 +128,7 @@ constexpr key_row all_rows[] = {
 
     // ---- without effect
     {"dataLogDir", file, no_effect,
-     "the transaction log is in the folder `troupe/log` of `dataDir`; mount a dedicated disk there"},
+     "the transaction log is in the folder `troupe/log` of `dataDir`; mount a dedicated disk there, or give `--log-dir` to `troupe migrate in`"},
     {"autopurge.snapRetainCount autopurge.purgeInterval", file, no_effect,
      "Troupe trims its transaction log by itself (`log-retain`) and keeps one checkpoint"},
     {"forceSync", file_or_flag, no_effect, "every write is on disk before it is acknowledged"},

@@ -70,7 +70,6 @@ class translation {
   std::vector<std::string> errors;
   std::vector<std::string> remarks;
   std::vector<std::filesystem::path> directories;  ///< zoo_cfg_result
-  std::filesystem::path dynamic_file;
 
  private:
   void add_flag(const std::string& name, const std::string& value);

@@ -57,15 +57,19 @@ bool has_short_wildcard_for(const X509* certificate, const std::string& host) {
 }  // namespace
 
 bool is_certificate_for(const SSL* ssl, const std::string& host) {
-  auto* certificate = SSL_get0_peer_certificate(ssl);
+  return is_certificate_for(SSL_get0_peer_certificate(ssl), host);
+}
+
+bool is_certificate_for(X509* certificate, const std::string& host) {
   if (certificate == nullptr) return false;
   return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
          X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1 ||
          has_short_wildcard_for(certificate, host);
 }
 
-std::string certificate_names(const SSL* ssl) {
-  const auto* certificate = SSL_get0_peer_certificate(ssl);
+std::string certificate_names(const SSL* ssl) { return certificate_names(SSL_get0_peer_certificate(ssl)); }
+
+std::string certificate_names(const X509* certificate) {
   if (certificate == nullptr) return "nobody";
   const auto names = alternative_names(certificate);
   std::string text;

@@ -8,7 +8,9 @@
 namespace troupe::io {
 
 bool is_certificate_for(const SSL*, const std::string& host);
+bool is_certificate_for(X509*, const std::string& host);
 /// For messages: "zoo1, 10.0.0.1".
 std::string certificate_names(const SSL*);
+std::string certificate_names(const X509*);
 
 }  // namespace troupe::io

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <utility>
 
+#include "actors/config/copied_zoo_cfg.hpp"
 #include "actors/node/container.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/status/codec.hpp"
@@ -100,6 +101,7 @@ status::deployment detect_deployment(const node_config& config, const start_flag
   } else if (std::getenv("NOTIFY_SOCKET") != nullptr) {
     found.started_by = kind::systemd;
     found.name = systemd_unit();
+    found.migration_risks = migration_risks(file, config, flags.definitions);
   } else if (::getpid() == main_process_id()) {
     found.container = container_id();
   }

@@ -20,6 +20,9 @@ class node_commands {
   /// The node is the main process of a container that is not a pod. Its commands are for the container's host.
   bool runs_in_container() const;
 
+  /// The ensemble serves, and the other voters are a quorum if all of them run.
+  bool can_be_spared() const { return can_be_spared_; }
+
   std::string start() const;
   /// Empty for a pod, which Kubernetes would start again.
   std::string stop() const;

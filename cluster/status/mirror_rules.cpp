@@ -104,6 +104,22 @@ finding returned_to_zookeeper() {
   return found;
 }
 
+finding migration_unsafe(const ensemble_view& view, const node_report& report) {
+  const node_commands node(view, report.id);
+  finding found{
+      "migration-unsafe", severity::warning, report.id,
+      "release 0.8 has migrated " + node_text(report.id) + ": " + joined(report.deployed.migration_risks, "; ")};
+  const auto migrate = "troupe migrate in --zoo-cfg=" + node.config_file();
+  const auto check =
+      node.can_be_spared() ? node.for_ensemble("status --safe-to-stop=" + std::to_string(report.id)) + " && " : "";
+  found.remedies.push_back(
+      {"On one machine at a time, convert the configuration to node.conf, and move the node's files out of ZooKeeper's "
+       "folders. The dry run prints the plan. To keep the transaction log on a disk of its own, add --log-dir=DIR to "
+       "both runs.",
+       migrate + " --dry-run && " + check + node.while_stopped(migrate + " --yes")});
+  return found;
+}
+
 }  // namespace
 
 std::vector<node_id> unmigrated_members(const ensemble_view& view) {
@@ -128,7 +144,8 @@ remedy migrate_machines(const ensemble_view& view, const std::vector<node_id>& i
   const bool is_service = node_commands(view, ids.front()).deployed().started_by == deployment::kind::systemd;
   return {"For " + nodes_text(ids) + " (" + hosts +
               "), stop ZooKeeper or a node without data, run `troupe migrate in`, and start the node. In a container, "
-              "only change the image. Repeating this on a migrated machine does no harm.",
+              "only change the image. The dry run prints the line for that machine. Repeating this on a migrated "
+              "machine does no harm.",
           is_service ? "systemctl mask --now zookeeper && troupe migrate in --zoo-cfg=ZOO-CFG --yes && systemctl "
                        "enable --now troupe"
                      : "",
@@ -164,6 +181,8 @@ void diagnose_mirror(const ensemble_view& view, std::vector<finding>& out) {
     if (problem == mirror_problem::not_in_sync) out.push_back(mirror_not_in_sync(view, node.id));
     if (problem == mirror_problem::digest_differs) out.push_back(mirror_differs(view, node.id));
     if (problem == mirror_problem::zookeeper_is_back) out.push_back(zookeeper_is_back(view, node.id));
+    if (node.report && !node.report->deployed.migration_risks.empty())
+      out.push_back(migration_unsafe(view, *node.report));
   }
 }
 

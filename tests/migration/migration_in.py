@@ -76,7 +76,7 @@ class WayIn(WayInCase):
     def test_clients_keep_their_locks_on_the_way_in_back_and_in_again(self):
         machines = self.start_machines()
         first, second, third = machines.order_with_leader_at(1)
-        self.assertIn("troupe-log", machines.migrate("in", first, "--no-service", "--dry-run"))
+        self.assertIn("nothing was changed", machines.migrate("in", first, "--no-service", "--dry-run"))
         self.assertIn("still runs", machines.migrate("in", first, "--no-service", code=2))
         machines.migrate_in(first)
         self.assert_locks_kept()

@@ -68,7 +68,7 @@ const char* const three_servers =
 
 TEST_CASE("the smallest zoo.cfg gives a node alone with ZooKeeper's defaults, its data apart from ZooKeeper's") {
   const zookeeper_folder folder;
-  const auto [loaded, remarks, directories, dynamic_file] =
+  const auto [loaded, remarks, directories, translated, names_admin_server] =
       folder.load("tickTime=2000\ndataDir=data\nclientPort=2182\n");
   REQUIRE(loaded.errors == std::vector<std::string>{});
   CHECK(remarks == std::vector<std::string>{});
@@ -86,7 +86,7 @@ TEST_CASE("an ensemble's zoo.cfg gives members with their roles, limits in ticks
   folder.write("data/myid",
                "\xef\xbb\xbf"
                "2\r\n");
-  const auto [loaded, remarks, directories, dynamic_file] = folder.load_more(
+  const auto [loaded, remarks, directories, translated, names_admin_server] = folder.load_more(
       "tickTime=1000\ninitLimit=10\nsyncLimit=1\nmaxClientCnxns=0\nclientPortAddress=10.0.0.2\nweight.2=3\n"
       "4lw.commands.whitelist=ruok, mntr\nminSessionTimeout=3000\nmaxSessionTimeout=-1\nsnapCount=5\n" +
       std::string(three_servers));
@@ -127,7 +127,7 @@ TEST_CASE("a dynamic file brings the members, and this node's line the client po
   folder.write("zoo.cfg.dynamic.100000000",
                "server.1=zoo1:2888:3888:participant;2181\nserver.2=zoo2:2888:3888:participant;0.0.0.0:2181\n"
                "server.3=[::1]:2888:3888:observer;127.0.0.1:2183\nversion=100000000\n");
-  const auto [loaded, remarks, directories, dynamic_file] =
+  const auto [loaded, remarks, directories, translated, names_admin_server] =
       folder.load("dataDir=data\nstandaloneEnabled=false\ndynamicConfigFile=zoo.cfg.dynamic.100000000\n");
   REQUIRE(loaded.errors == std::vector<std::string>{});
   CHECK(remarks == std::vector<std::string>{});
@@ -139,7 +139,7 @@ TEST_CASE("a dynamic file brings the members, and this node's line the client po
 
 TEST_CASE("what a node goes without is told in a line each, with its place and the reason") {
   const zookeeper_folder folder;
-  const auto [loaded, remarks, directories, dynamic_file] = folder.load_more(
+  const auto [loaded, remarks, directories, translated, names_admin_server] = folder.load_more(
       "autopurge.purgeInterval=1\nadmin.serverPort=8080\nmetricsProvider.httpPort=7000\ndataLogDir=/fast\n"
       "ssl.keyStore.location=/k\nfsync.warningthresholdms=1\nsnapCount=5\nsnapCount=6\nsslQuorum=false\n");
   REQUIRE(loaded.errors == std::vector<std::string>{});
@@ -200,7 +200,7 @@ TEST_CASE("groups of servers make hierarchical quorums; one of all is none") {
 
 TEST_CASE("a port with TLS comes with its PEM files, and asks clients for certificates as ZooKeeper does") {
   const zookeeper_folder folder;
-  const auto [loaded, remarks, directories, dynamic_file] = folder.load(
+  const auto [loaded, remarks, directories, translated, names_admin_server] = folder.load(
       "dataDir=data\nsecureClientPort=2281\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
       "ssl.keyStore.location=node.pem\nssl.keyStore.password=\nssl.trustStore.location=/"
       "ca.pem\nssl.protocol=TLSv1.3\n");
@@ -241,7 +241,7 @@ TEST_CASE("who gets in and what he may do is as ZooKeeper's keys say") {
   const std::string digest = "super:" + std::string(27, 'a') + "=";
   folder.write("jaas.conf", "Server { x.DigestLoginModule required user_ann=a; };");
   folder.write("data/myid", "1");
-  const auto [loaded, remarks, directories, dynamic_file] = folder.load_more(
+  const auto [loaded, remarks, directories, translated, names_admin_server] = folder.load_more(
       "enforceQuota=true\nsuperUser=ann\n"
       "localSessionsEnabled=true\nsessionRequireClientSASLAuth=true\naudit.enable=true\n"
       "X509AuthenticationProvider.superUser=CN=admin\n"

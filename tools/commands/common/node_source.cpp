@@ -9,6 +9,7 @@
 #include <sstream>
 #include <utility>
 
+#include "actors/config/service_paths.hpp"
 #include "actors/kerberos/environment.hpp"
 #include "actors/node/container.hpp"
 #include "actors/node/start_record.hpp"
@@ -71,6 +72,7 @@ node_source source_in_words(const std::vector<std::string>& words) {
     if (flag == "--set") found.settings.push_back(value);
     if (flag == "--property") found.definitions.push_back(value);
   }
+  found = with_migrated_configuration(std::move(found));
   return ::access(found.file().c_str(), R_OK) == 0 ? found : node_source{};
 }
 
@@ -120,6 +122,24 @@ node_id id_of_running_node(const node_config& config) {
 bool node_source::has_file_of(const node_source& other) const {
   std::error_code ignored;
   return std::filesystem::equivalent(file(), other.file(), ignored);
+}
+
+node_source with_migrated_configuration(node_source source) {
+  std::error_code ignored;
+  if (source.zoo_cfg.empty() || !std::filesystem::exists(service_paths::migration_record, ignored) ||
+      ::access(service_paths::node_conf, R_OK) != 0)
+    return source;
+  const auto has_marker = [&] {
+    const auto directories = load_zoo_cfg_ensemble(source.zoo_cfg).directories;
+    return !directories.empty() && std::filesystem::is_regular_file(directories.front() / "troupe", ignored);
+  };
+  const bool is_former_copy =
+      source.zoo_cfg == service_paths::copied_zoo_cfg && !std::filesystem::exists(source.zoo_cfg, ignored);
+  if (!is_former_copy && !has_marker()) return source;
+  source.config_file = service_paths::node_conf;
+  source.zoo_cfg.clear();
+  source.definitions.clear();
+  return source;
 }
 
 node_source container_node_source() {
@@ -182,7 +202,7 @@ zoo_cfg_result load_node_source(const node_source& source, node_actor_config& ca
 
 node_config config_of(const node_source& source) {
   node_actor_config caf;
-  auto loaded = load_node_source(with_service_settings(source), caf).loaded;
+  auto loaded = load_node_source(with_service_settings(with_migrated_configuration(source)), caf).loaded;
   const auto problems = joined(loaded.errors, "\n");
   if (!problems.empty()) throw usage_error(problems);
   const auto sets_id = [](const std::string& setting) { return setting.starts_with("id="); };

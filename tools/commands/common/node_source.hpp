@@ -27,6 +27,10 @@ void add_node_source_options(CLI::App&, node_source&, const std::string& descrip
 
 zoo_cfg_result load_node_source(const node_source&, node_actor_config&);
 
+/// Once `troupe migrate in` has translated a zoo.cfg, that file stands for the service's node.conf, which also has the effect of
+/// ZooKeeper's system properties. Any other source is returned as it is.
+node_source with_migrated_configuration(node_source);
+
 /// The flags of the node that is the main process of this container. Empty if there is none.
 node_source container_node_source();
 

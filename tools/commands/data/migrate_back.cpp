@@ -191,7 +191,7 @@ void go_back_in_place(migration::way_back_environment& env, migration::way_back&
         name +
         " is not in place yet: empty version-2 in ZooKeeper's dataDir and dataLogDir, and copy it into the first.");
   }
-  print_in_place_steps(!o.lists_nodes && env.node_addresses().size() == 1);
+  print_in_place_steps(!o.lists_nodes && env.node_addresses().size() == 1, o.unit);
   if (!swap_warning.empty()) print_step("Do not swap one by one: " + swap_warning + ".");
 }
 

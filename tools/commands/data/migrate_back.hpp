@@ -20,6 +20,7 @@ struct way_back_options {
   bool lists_nodes = false;           ///< by --server, which may leave some out
   zab::membership listed_members;     ///< in the zoo.cfg; empty: the command has none
   zab::membership present_members;    ///< in the node's data
+  std::string unit = "zookeeper.service";
   bool is_in_place = false;
   bool cancels = false;
   bool swaps_at_once = false;

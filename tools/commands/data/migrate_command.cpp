@@ -6,11 +6,14 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/mirror_config.hpp"
+#include "actors/config/service_paths.hpp"
+#include "actors/config/zookeeper_unit.hpp"
 #include "actors/mirror/protocol/recopy.hpp"
 #include "actors/operations/migration/advice.hpp"
 #include "actors/operations/migration/cut_over.hpp"
 #include "actors/zkclient/four_letter_words.hpp"
 #include "base/secret_file.hpp"
+#include "base/text.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/common_options.hpp"
@@ -19,6 +22,7 @@
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/migrate_back.hpp"
 #include "tools/commands/data/migrate_in.hpp"
+#include "tools/commands/data/migration_record.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/migration/status_text.hpp"
 #include "tools/migration/system_environment.hpp"
@@ -239,6 +243,23 @@ migration::remote_way_back way_back_of(const migrate_options& o) {
   return {migration::remote_nodes(std::move(options)), o.zookeeper.tls};
 }
 
+/// The node.conf that `troupe migrate in` writes says nothing about ZooKeeper, so its zoo.cfg or the record must.
+void use_replaced_server(const node_source& named, way_back_options& options) {
+  const auto record = migration_record::read();
+  if (record) options.unit = record->unit;
+  auto zoo_cfg = named.zoo_cfg;
+  if (record && !std::filesystem::exists(zoo_cfg)) zoo_cfg = record->zoo_cfg;
+  if (!std::filesystem::exists(zoo_cfg)) {
+    if (record && options.zookeeper_dirs.empty()) options.zookeeper_dirs = record->directories;
+    return;
+  }
+  // The file matters only in place, and cannot be used there if it has errors.
+  const auto zookeeper = load_zoo_cfg_ensemble(zoo_cfg);
+  if (!zookeeper.loaded.errors.empty() && options.is_in_place) throw usage_error(joined(zookeeper.loaded.errors, "\n"));
+  if (options.zookeeper_dirs.empty()) options.zookeeper_dirs = zookeeper.directories;
+  options.listed_members = zookeeper.loaded.config.membership();
+}
+
 int return_to_zookeeper(const migrate_options& o) {
   if (o.back.no_wait && o.zookeeper.wants_tls())
     complain(
@@ -258,9 +279,13 @@ int return_to_zookeeper(const migrate_options& o) {
         (!node.zoo_cfg.empty() || is_converted) && std::ranges::none_of(node.settings, names_directories);
     options.max_request_bytes = config.max_request_bytes;
     if (!node.zoo_cfg.empty()) {
+      options.listed_members = config.membership();
+      options.unit = unit_files().unit_of(node.zoo_cfg);
+    }
+    if (with_migrated_configuration(node).config_file == service_paths::node_conf) use_replaced_server(node, options);
+    if (!options.listed_members.members.empty()) {
       auto as_stored = config;
       as_stored.members = known_members(config);
-      options.listed_members = config.membership();
       options.present_members = as_stored.membership();
     }
   }

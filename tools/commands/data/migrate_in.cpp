@@ -1,56 +1,50 @@
 #include "tools/commands/data/migrate_in.hpp"
 
-#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <iostream>
 #include <memory>
 
-#include "actors/config/configuration_reader.hpp"
+#include "actors/config/copied_zoo_cfg.hpp"
 #include "actors/config/preflight.hpp"
+#include "actors/config/service_paths.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/wording.hpp"
+#include "persistence/directory/pause.hpp"
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/store/disk_space.hpp"
 #include "tools/commands/data/import_writing.hpp"
 #include "tools/commands/data/migrating_machine.hpp"
 #include "tools/commands/data/migration_consent.hpp"
-#include "tools/commands/data/packaged_service.hpp"
+#include "tools/commands/data/service_setup.hpp"
+#include "tools/commands/data/way_in_text.hpp"
+#include "tools/commands/data/zookeeper_unit_text.hpp"
 #include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::tools {
 
 namespace {
 
-struct way_in_options {
-  node_source source;
+struct way_in_options : setup_request {
   migration_consent consent;
   bool cancels = false;
   bool leaves_service = false;
   bool accepts_gaps = false;
-
-  bool names_data_dir() const {
-    return std::ranges::any_of(source.settings, [](const auto& one) { return key_of_setting(one) == "data-dir"; });
-  }
 };
 
-zoo_cfg_result load_zookeeper_configuration(const way_in_options& o) {
-  auto settings = o.source.settings;
-  // A standalone node refuses its usual directory before the import.
-  if (!o.names_data_dir()) settings.emplace_back("data-dir=unused");
-  node_actor_config caf;
-  auto result = load_zoo_cfg(o.source.zoo_cfg, caf, settings, o.source.definitions);
-  if (!result.loaded.errors.empty()) throw usage_error(joined(result.loaded.errors, "\n"));
-  return result;
-}
-
-std::filesystem::path node_directory_of(const way_in_options& o, const zoo_cfg_result& zookeeper, bool has_service) {
-  if (o.names_data_dir()) return zookeeper.loaded.config.data_dir;
-  auto beside = zookeeper.directories.front() / "troupe";
-  if (std::filesystem::is_symlink(beside)) return beside.parent_path() / std::filesystem::read_symlink(beside);
-  if (!has_service || persistence::read_directory(beside).has_files_of_a_node()) return beside;
-  return packaged_service::default_data_dir;
+/// On a migrated machine the file may be gone, or it may be the copy that release 0.8 has made.
+zookeeper_server find_zookeeper(const std::filesystem::path& given, bool has_service) {
+  const auto file = std::filesystem::absolute(given).lexically_normal();
+  if (has_service && file == service_paths::copied_zoo_cfg)
+    if (const auto copy = read_copied_zoo_cfg(file); copy && !copy->directories.empty())
+      return {copy->original, copy->directories};
+  if (const auto record = migration_record::read(); has_service && record && !std::filesystem::exists(file))
+    if (file == record->zoo_cfg || file == service_paths::copied_zoo_cfg) return {record->zoo_cfg, record->directories};
+  const auto found = load_zoo_cfg_ensemble(given);
+  if (!found.loaded.errors.empty()) throw usage_error(joined(found.loaded.errors, "\n"));
+  return {file, found.directories};
 }
 
 std::filesystem::path nearest_existing(std::filesystem::path path) {
@@ -58,48 +52,85 @@ std::filesystem::path nearest_existing(std::filesystem::path path) {
   return path;
 }
 
-bool share_file_system(const std::filesystem::path& one, const std::filesystem::path& other) {
-  struct stat first {};
-  struct stat second {};
-  return ::stat(nearest_existing(one).c_str(), &first) == 0 && ::stat(nearest_existing(other).c_str(), &second) == 0 &&
-         first.st_dev == second.st_dev;
-}
-
 class way_in_run {
  public:
-  explicit way_in_run(const way_in_options& options)
-      : o_(options),
-        zookeeper_(load_zookeeper_configuration(options)),
-        service_(options.leaves_service ? std::nullopt : packaged_service::find()),
-        machine_(zookeeper_.directories, node_directory_of(options, zookeeper_, service_.has_value())) {}
+  explicit way_in_run(const way_in_options& options);
 
   void migrate();
   void cancel();
 
  private:
-  const node_config& config() const { return zookeeper_.loaded.config; }
-  void require_startable_node();
+  const node_config& config() const { return service_ ? service_->config() : own_config_; }
+  const node_placement& placement() const { return service_ ? service_->placement() : *own_placement_; }
+  std::filesystem::path find_node_dir() const;
+  void plan_own_placement();
+  void plan_node();
   zookeeper::server_files files_to_import() const;
   own_import read_own_files(const zookeeper::server_files&) const;
   void require_space(const own_import&) const;
   void print_plan() const;
   void print_next_steps() const;
-  void install_service() const;
+  void change_service(const char* question, bool needs_stopped_node);
+  void report_migrated();
   void revisit();
 
   const way_in_options& o_;
-  zoo_cfg_result zookeeper_;
-  std::optional<packaged_service> service_;
-  migrating_machine machine_;
+  zookeeper_server server_;
+  std::optional<service_setup> service_;
+  std::optional<migrating_machine> machine_;
+  // For a node that the operator starts.
+  node_config own_config_;
+  std::optional<node_placement> own_placement_;
 };
 
-void way_in_run::require_startable_node() {
-  for (const auto& remark : zookeeper_.remarks) complain(remark);
-  if (service_) service_->prepare(o_.source, zookeeper_, machine_.node_dir());
-  const auto obstacles = service_ ? service_->obstacles() : unusable_files(config());
-  if (obstacles.empty()) return;
-  throw usage_error(std::string(service_ ? "the service, whose user is troupe," : "the node") + " could not start:\n" +
-                    joined(obstacles, "\n"));
+way_in_run::way_in_run(const way_in_options& options) : o_(options) {
+  auto service = options.leaves_service ? std::nullopt : packaged_service::find();
+  server_ = find_zookeeper(options.source.zoo_cfg, service.has_value());
+  server_.inspect();
+  if (service) service_.emplace(std::move(*service), options, server_);
+  machine_.emplace(server_.directories, find_node_dir());
+}
+
+std::filesystem::path way_in_run::find_node_dir() const {
+  if (auto named = o_.data_dir(); !named.empty()) return named;
+  if (service_) return service_->present_dir();
+  auto beside = server_.directories.front() / "troupe";
+  if (std::filesystem::is_symlink(beside)) return without_links(beside);
+  if (!std::filesystem::is_regular_file(beside)) return beside;
+  if (const auto source = with_migrated_configuration(o_.source); source.zoo_cfg.empty())
+    return config_of(source).data_dir;
+  throw usage_error(beside.string() +
+                    ": says that Troupe's service has replaced this server, but its configuration cannot be read. Run "
+                    "this command as root. If the package is purged, delete that file");
+}
+
+void way_in_run::plan_own_placement() {
+  // The node usually runs as ZooKeeper's user, so the owner of a folder says nothing.
+  own_placement_.emplace(zookeeper_folders(server_.zoo_cfg, server_.directories, std::nullopt), machine_->node_dir(),
+                         false);
+  if (!o_.log_dir.empty()) own_placement_->choose_log_dir(o_.log_dir);
+}
+
+void way_in_run::plan_node() {
+  if (service_) {
+    if (persistence::is_used_by_node(service_paths::home))
+      throw usage_error("the service runs already, with other data: stop it first");
+    service_->plan_from_zookeeper(machine_->node_dir());
+  } else {
+    auto zookeeper =
+        load_for_migration(o_.source.zoo_cfg, o_.source.settings, server_.definitions_with(o_.source.definitions));
+    for (const auto& remark : zookeeper.remarks) complain(remark);
+    own_config_ = std::move(zookeeper.loaded.config);
+    plan_own_placement();
+    if (const auto obstacles = unusable_files(config()); !obstacles.empty())
+      throw usage_error("the node could not start:\n" + joined(obstacles, "\n"));
+  }
+  if (const auto mismatch = peer_certificate_mismatch(config()); !mismatch.empty())
+    throw usage_error(
+        "the other nodes would refuse this one: " + mismatch +
+        ". Unlike ZooKeeper, a node does not look up the name of an address. On all machines, write the "
+        "certificates' names into the server lines of zoo.cfg; ZooKeeper needs no restart for this "
+        "migration. Or add --set=peer-tls-verify-names=false, which admits every certificate of the CA as a peer");
 }
 
 zookeeper::server_files way_in_run::files_to_import() const {
@@ -108,8 +139,8 @@ zookeeper::server_files way_in_run::files_to_import() const {
     const auto fence = zookeeper::read_fence(directory);
     return fence ? fence->kept : directory / "version-2";
   };
-  const auto folder = folder_in(machine_.data_dir());
-  const auto log = folder_in(machine_.log_dir());
+  const auto folder = folder_in(machine_->data_dir());
+  const auto log = folder_in(machine_->log_dir());
   for (const auto& needed : {folder, log})
     if (!std::filesystem::is_directory(needed))
       throw usage_error(needed.string() +
@@ -128,7 +159,7 @@ own_import way_in_run::read_own_files(const zookeeper::server_files& files) cons
   data.has_other_voters = !config().membership().quorum({config().id});
   zookeeper::server_state read;
   if (!files.without_log || zookeeper::holds_zookeeper(files.data))
-    read = while_showing("reading " + machine_.data_dir().string(), [&] { return zookeeper::read_server(files); });
+    read = while_showing("reading " + machine_->data_dir().string(), [&] { return zookeeper::read_server(files); });
   const auto stored = zookeeper::read_epochs(files.data);
   if (read.tree.zxid == 0) {
     if (!data.has_other_voters)
@@ -157,7 +188,7 @@ own_import way_in_run::read_own_files(const zookeeper::server_files& files) cons
 void way_in_run::require_space(const own_import& data) const {
   std::uint64_t checkpoint_bytes = 0;
   for (const auto& row : data.checkpoint.entries) checkpoint_bytes += row.value.size();
-  const auto directory = nearest_existing(machine_.node_dir());
+  const auto directory = nearest_existing(placement().data_dir());
   const auto free_bytes = persistence::measure_volume(directory).free_bytes;
   auto after_import = health::volumes::single(free_bytes - std::min(free_bytes, checkpoint_bytes));
   after_import.checkpoint_file_bytes = checkpoint_bytes;
@@ -173,72 +204,99 @@ void way_in_run::require_space(const own_import& data) const {
 }
 
 void way_in_run::print_plan() const {
-  const auto& node_dir = machine_.node_dir();
   std::cout << "The plan:\n"
-            << "  - Import these files into " << node_dir.string() << ".\n"
-            << "  - Rename " << (machine_.data_dir() / "version-2").string()
+            << "  - Import these files into " << placement().data_dir().string() << ".\n"
+            << "  - Rename " << (machine_->data_dir() / "version-2").string()
             << ", and put a file in its place, so that ZooKeeper cannot start here.\n";
   if (service_)
-    std::cout << "  - Set up the service: copy zoo.cfg to " << packaged_service::zoo_cfg << ", and name it in "
-              << packaged_service::options_file << ".\n";
+    service_->print_plan();
+  else
+    placement().print_moves();
   std::cout << "Before you migrate:\n"
             << "  - Replace any job that copies the data with tar or rsync by the key `backup`. Such a copy of a "
                "running node may not start.\n";
-  if (!share_file_system(node_dir, machine_.data_dir()))
-    std::cout << "  - The data moves to another file system than dataDir's. To choose one, add --set=data-dir=DIR.\n";
-  if (machine_.log_dir() == machine_.data_dir() || std::filesystem::is_symlink(node_dir / "log")) return;
-  const auto log = status::shell_word((machine_.log_dir() / "troupe-log").string());
-  std::cout << "  - The transaction log goes to " << (node_dir / "log").string()
-            << ". To keep it on the disk of dataLogDir, first run" << (service_ ? "" : " as the node's user") << ":\n"
-            << "      install -d -m 700 " << (service_ ? "-o troupe -g troupe " : "") << log << " "
-            << status::shell_word(node_dir.string()) << " && ln -s " << log << " "
-            << status::shell_word((node_dir / "log").string()) << "\n";
+  if (service_)
+    service_->print_losses();
+  else
+    print_advice_for_own_start(server_, o_.source, config(), placement());
+  print_unmatched_ports(server_, config());
+  placement().print_disk_advice(machine_->data_dir(), machine_->log_dir());
 }
 
 void way_in_run::print_next_steps() const {
   std::cout << (service_ ? "Next: systemctl enable --now troupe\n" : "Next: start the node with the same options.\n");
-  if (config().members.size() > 1)
+  if (load_zoo_cfg_ensemble(server_.zoo_cfg).loaded.config.members.size() > 1)
     std::cout << "The nodes serve once a majority of the voters has migrated. `troupe status` lists the missing "
                  "machines.\n";
 }
 
-/// Through the link, commands that are given ZooKeeper's zoo.cfg find the node's data.
-void way_in_run::install_service() const {
+void way_in_run::change_service(const char* question, bool needs_stopped_node) {
+  std::cout << "The plan:\n";
+  service_->print_plan();
+  service_->print_losses();
+  const bool is_running = persistence::is_used_by_node(service_->present_dir());
+  if (is_running && needs_stopped_node && !o_.consent.is_dry_run)
+    throw usage_error(
+        "nothing was changed, because the node runs. Stop it first, on one machine at a time: systemctl stop troupe");
+  if (!o_.consent.ask(question)) return;
   service_->install();
-  const auto link = machine_.data_dir() / "troupe";
-  if (link == machine_.node_dir()) return;
-  if (std::filesystem::is_symlink(link) || !std::filesystem::exists(link) || std::filesystem::is_empty(link)) {
-    std::filesystem::remove(link);
-    std::filesystem::create_directory_symlink(machine_.node_dir(), link);
-  }
+  std::cout << "The service now uses " << service_paths::node_conf << ".\n"
+            << (is_running ? "Next, on one machine at a time: systemctl restart troupe\n"
+                           : "Next: systemctl enable --now troupe\n");
 }
 
-/// Purging the package resets the service, which would then serve an empty tree at ZooKeeper's port.
-void way_in_run::revisit() {
-  if (service_ && packaged_service::would_start_empty(machine_.node_dir())) {
-    std::cout << "This machine is migrated already, but the service is not set up for it.\n";
-    require_startable_node();
-    if (!o_.consent.ask("Set up the service now?")) return;
-    install_service();
-    std::cout << "The service now uses " << packaged_service::zoo_cfg << ".\n";
-  } else {
-    std::cout << "This machine is migrated already, so nothing was changed.\n";
-  }
-  if (!persistence::read_directory(machine_.node_dir()).has_files_of_a_node())
-    complain(machine_.node_dir().string() + " has no data: the node copies it from its peers, or needs a restore");
+void way_in_run::report_migrated() {
+  std::cout << "This machine is migrated already, so nothing was changed.\n";
+  if (!persistence::read_directory(machine_->node_dir()).has_files_of_a_node())
+    complain(machine_->node_dir().string() + " has no data: the node copies it from its peers, or needs a restore");
+  if (service_ && service_->uses_copied_zoo_cfg())
+    complain("release 0.8 has set up its service; `troupe status` names what is unsafe about that, and the remedy");
+  if (!service_ && !(o_.source.definitions.empty() && o_.source.settings.empty()))
+    complain("without the service, --set and -D take effect only if you give them to `troupe node`");
   print_next_steps();
 }
 
+void way_in_run::revisit() {
+  if (!service_) {
+    plan_own_placement();
+    if (!placement().changes_anything()) return report_migrated();
+    std::cout << "This machine is migrated already. The plan:\n";
+    placement().print_moves();
+    if (o_.consent.ask("Move the transaction log now?")) own_placement_->apply(machine_->node_dir());
+  } else if (service_->uses_copied_zoo_cfg()) {
+    if (!service_->has_new_options() && o_.source.zoo_cfg != service_paths::copied_zoo_cfg) return report_migrated();
+    service_->plan_from_copied_zoo_cfg();
+    change_service("Convert the service now?", true);
+  } else if (service_->would_start_empty()) {
+    // Purging the package resets the service, which would then serve an empty tree at ZooKeeper's port.
+    std::cout << "This machine is migrated already, but the service is not set up for it.\n";
+    plan_node();
+    change_service("Set up the service now?", true);
+    if (!persistence::read_directory(machine_->node_dir()).has_files_of_a_node())
+      complain(machine_->node_dir().string() + " has no data: the node copies it from its peers, or needs a restore");
+  } else if (service_->has_new_options()) {
+    std::cout << "This machine is migrated already, but without some of these options.\n";
+    service_->plan_amendment();
+    change_service("Apply them now?", placement().changes_anything());
+  } else {
+    report_migrated();
+  }
+}
+
 void way_in_run::migrate() {
-  machine_.require_fenceable();
-  if (!o_.consent.is_dry_run) machine_.lock();
-  if (migration::is_migrated(machine_.survey_zookeeper())) return revisit();
-  const auto now = machine_.survey();
+  // The file that was named is the service's own, or has gone with ZooKeeper's package.
+  if (std::error_code missing; service_ && !std::filesystem::equivalent(o_.source.zoo_cfg, server_.zoo_cfg, missing))
+    return revisit();
+  machine_->require_fenceable();
+  if (!o_.consent.is_dry_run) machine_->lock();
+  if (migration::is_migrated(machine_->survey_zookeeper())) return revisit();
+  if (service_ && server_.is_running) server_.remember();
+  const auto now = machine_->survey();
   migration::require_importable(now);
-  if (!now.was_interrupted) persistence::require_replaceable(machine_.node_dir());
-  require_startable_node();
+  if (!now.was_interrupted) persistence::require_replaceable(machine_->node_dir());
+  plan_node();
   if (now.fence && !o_.consent.is_dry_run) {
-    machine_.lift_fences();
+    machine_->lift_fences();
     std::cout << "An earlier run was interrupted, so this one begins again.\n";
   }
 
@@ -254,23 +312,34 @@ void way_in_run::migrate() {
   const auto data = read_own_files(files);
   require_space(data);
   print_plan();
-  if (!o_.consent.ask("Migrate this machine now?")) return;
+  // After the dry run ZooKeeper is stopped, and a refusal would only prolong the outage.
+  const auto dependents = dependent_units_text(server_.unit);
+  if (service_ && o_.consent.is_dry_run && !dependents.empty()) throw usage_error(dependents);
+  if (!dependents.empty()) complain(dependents);
+  if (!o_.consent.ask("Migrate this machine now?")) {
+    if (service_) print_migration_line(server_, o_);
+    return;
+  }
 
-  if (service_) install_service();
-  const auto kept = machine_.take_over(data, confirm_stopped);
+  if (service_)
+    service_->install();
+  else if (placement().changes_anything())
+    own_placement_->apply(machine_->data_dir());
+  machine_->use_node_dir(placement().data_dir());
+  const auto kept = machine_->take_over(data, confirm_stopped);
   std::cout << "This machine is migrated. ZooKeeper's files are kept in " << kept.string() << ".\n";
   print_next_steps();
 }
 
 void way_in_run::cancel() {
-  if (!o_.consent.is_dry_run) machine_.lock();
-  const auto found = machine_.survey_zookeeper();
+  if (!o_.consent.is_dry_run) machine_->lock();
+  const auto found = machine_->survey_zookeeper();
   if (!found.fence && !found.was_interrupted) {
     std::cout << "This machine is not migrated, so nothing was changed.\n";
     return;
   }
   try {
-    migration::require_cancellable(machine_.survey());
+    migration::require_cancellable(machine_->survey());
   } catch (const migration::refused& e) {
     throw usage_error(e.what() + std::string("\nThis node is stopped, and the quorum may need it. Start it again") +
                       (service_ ? ": systemctl enable --now troupe" : ""));
@@ -278,10 +347,10 @@ void way_in_run::cancel() {
   std::cout
       << "This node has taken part in no election. The plan: set its data aside, and put ZooKeeper's files back.\n";
   if (!o_.consent.ask("Cancel the migration of this machine?")) return;
-  machine_.cancel();
+  machine_->cancel();
   std::cout << "ZooKeeper can start on this machine again. It serves only with a majority of its voters, so cancel on "
                "the other migrated machines too.\n";
-  if (service_) std::cout << "Next: systemctl unmask zookeeper && systemctl enable --now zookeeper\n";
+  if (service_) std::cout << "Next: " << start_zookeeper_line(server_.unit) << "\n";
 }
 
 int migrate_in(const way_in_options& o) try {
@@ -312,9 +381,11 @@ run_command add_migrate_in(CLI::App& migrate) {
       ->allow_extra_args(false);
   command
       ->add_option("-D,--property", o->source.definitions,
-                   "a system property of ZooKeeper; repeatable. Those in SERVER_JVMFLAGS and JVMFLAGS are read too")
+                   "a system property; repeatable. It overrides those of the running server or its unit")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);
+  command->add_option("--log-dir", o->log_dir, "a new folder for the transaction log, on a disk of its own")
+      ->type_name("DIR");
   command->add_flag("--no-service", o->leaves_service,
                     "leaves the packaged service alone; you start the node yourself");
   command->add_flag("--accept-gaps", o->accepts_gaps, "imports although transactions may be missing");

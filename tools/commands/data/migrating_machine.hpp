@@ -26,6 +26,8 @@ class migrating_machine {
   const std::filesystem::path& data_dir() const { return zookeeper_dirs_.front(); }
   const std::filesystem::path& log_dir() const { return zookeeper_dirs_.back(); }
   const std::filesystem::path& node_dir() const { return node_dir_; }
+  /// For a directory that has moved.
+  void use_node_dir(const std::filesystem::path& directory) { node_dir_ = directory; }
 
   /// Keeps other commands out, as long as this object lives.
   void lock();

@@ -9,18 +9,18 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
-#include <set>
+#include <iostream>
 #include <sstream>
 #include <system_error>
 
-#include "actors/config/configuration_reader.hpp"
 #include "actors/config/configuration_source.hpp"
+#include "actors/config/configuration_value.hpp"
+#include "actors/config/copied_zoo_cfg.hpp"
 #include "actors/config/credentials.hpp"
+#include "actors/config/key.hpp"
 #include "actors/config/preflight.hpp"
-#include "base/java_properties.hpp"
-#include "base/plain_text.hpp"
-#include "persistence/directory/directory_state.hpp"
-#include "persistence/directory/pause.hpp"
+#include "actors/config/service_paths.hpp"
+#include "base/text.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/commands.hpp"
 
@@ -55,7 +55,7 @@ class service_identity {
   unique_fd directory_;
 };
 
-/// A private directory for the configuration that the checks read.
+/// A private directory for the copies that the checks read.
 struct trial_directory {
   trial_directory() {
     std::string name = "/tmp/troupe-migrate-XXXXXX";
@@ -72,59 +72,29 @@ struct trial_directory {
   std::filesystem::path path;
 };
 
-std::string required_text(const std::filesystem::path& file) {
-  const auto bytes = read_configuration_file(file);
-  if (!bytes.error.empty()) throw usage_error(bytes.error);
-  return plain_text(bytes.text);
+configuration_result load_draft(const node_conf_draft& draft) {
+  node_actor_config caf;
+  return parse_configuration(draft.text(), "the new node.conf", service_paths::configuration_dir, caf);
 }
 
-/// Turns the lines of these keys into comments. The lines keep their numbers.
-std::string without_keys(const std::string& text, const std::set<std::string>& keys) {
-  std::set<int> dropped;
-  for (const auto& property : java_properties(text))
-    if (keys.contains(property.key)) dropped.insert(property.line);
-  std::istringstream lines(text);
-  std::string kept;
-  int number = 0;
-  bool continues = false;
-  for (std::string line; std::getline(lines, line);) {
-    const bool drops = dropped.contains(++number) || continues;
-    continues = drops && line.ends_with('\\');
-    kept += (drops ? "# " : "") + line + "\n";
+/// The files that the node only reads, by their keys.
+std::map<std::string, std::filesystem::path> input_files_of(const node_conf_draft& draft) {
+  std::map<std::string, std::filesystem::path> files;
+  for (const auto& row : keys::node_keys()) {
+    const auto value = draft.string_of(row.name);
+    const bool is_written = row.name == "data-dir" || row.name == "audit" || row.name == "pid-file";
+    if (row.make_absolute && !is_written && !value.empty())
+      files[row.name] = std::filesystem::path(service_paths::configuration_dir) / value;
   }
-  return kept;
-}
-
-std::string with_backslashes(const std::string& text, std::string_view special) {
-  std::string escaped;
-  for (const char letter : text) {
-    if (special.find(letter) != std::string_view::npos) escaped += '\\';
-    escaped += letter;
-  }
-  return escaped;
-}
-
-/// systemd unquotes the variable when it reads the file, and again when it splits the value into words.
-std::string option_word(const std::string& word) {
-  if (word.find('\n') != std::string::npos)
-    throw usage_error("a value of --set or -D has a line break, which the service's options cannot hold");
-  if (word.find_first_of(" \t'\"\\$`") == std::string::npos) return word;
-  return with_backslashes("'" + with_backslashes(word, "\\'") + "'", "\\\"$`");
-}
-
-/// The unit's ProtectHome hides these, whatever their permissions.
-bool is_hidden_by_unit(const std::filesystem::path& path) {
-  std::error_code ignored;
-  const auto target = std::filesystem::weakly_canonical(path, ignored).string();
-  return target.starts_with("/home/") || target.starts_with("/root/");
-}
-
-std::set<std::filesystem::path> secret_files_of(const node_config& config) {
-  std::set files{config.link_secret, config.sasl_users, config.kerberos_config, sasl_credentials_of(config).keytab};
-  for (const auto* one : {&config.tls, &config.http_identity, &config.metrics_tls, &config.link_tls})
-    files.insert(
-        {one->certificate, one->key, one->authorities, one->key_password_file, one->authorities_password_file});
   return files;
+}
+
+std::vector<std::filesystem::path> keytabs_of(const node_config& config) try {
+  std::vector files{sasl_credentials_of(config).keytab, peer_credentials_of(config).keytab};
+  std::erase(files, std::filesystem::path());
+  return files;
+} catch (const std::runtime_error&) {
+  return {};  // `obstacles` reports a JAAS file that cannot be used.
 }
 
 }  // namespace
@@ -137,82 +107,103 @@ std::optional<packaged_service> packaged_service::find() {
   return packaged_service(user->pw_uid, user->pw_gid);
 }
 
-bool packaged_service::would_start_empty(const std::filesystem::path& data_dir) {
-  const auto source = local_node_source();
-  if (source.config_file.empty()) return false;
-  const auto configured = config_of(source).data_dir;
-  return configured != data_dir && !persistence::read_directory(configured).has_files_of_a_node();
+void packaged_service::copy(const std::filesystem::path& file) {
+  const auto bytes = read_configuration_file(file);
+  // `obstacles` reports a file that root cannot read either.
+  if (copies_.contains(file) || !bytes.error.empty()) return;
+  auto name = file.filename().string();
+  const auto is_taken = [&](const auto& other) { return other.second.name == name; };
+  while (std::ranges::any_of(copies_, is_taken)) name.insert(0, "other-");
+  copies_[file] = {name, bytes.text};
 }
 
-void packaged_service::prepare(const node_source& source, const zoo_cfg_result& zookeeper,
-                               const std::filesystem::path& data_dir) {
-  using std::filesystem::perms;
-  data_dir_ = data_dir;
-  copied_lines_ = without_keys(required_text(source.zoo_cfg), {"dataDir", "dataLogDir", "dynamicConfigFile"});
-  if (!zookeeper.dynamic_file.empty()) copied_lines_ += "\n" + required_text(zookeeper.dynamic_file);
-  is_public_ = (std::filesystem::status(source.zoo_cfg).permissions() & perms::others_read) != perms::none;
-  if (const auto myid = read_configuration_file(zookeeper.directories.front() / "myid"); myid.error.empty())
-    myid_ = myid.text;
+/// Other files stay where they are, because a job may renew them there.
+void packaged_service::copy_if_needed(const std::filesystem::path& file, const zookeeper_folders& folders) {
+  const auto is_readable = [&] {
+    const service_identity acting(user_, group_);
+    return ::access(file.c_str(), R_OK) == 0;
+  };
+  if (!folders.containing(file).empty() || is_hidden_by_unit(file) || !is_readable()) copy(file);
+}
 
-  // The service's own keys, such as `backup`, outlast a return to ZooKeeper.
-  if (const auto earlier = local_node_source(); earlier.zoo_cfg == zoo_cfg) settings_ = earlier.settings;
-  for (const auto& setting : source.settings) {
-    std::erase_if(settings_, [&](const auto& other) { return key_of_setting(other) == key_of_setting(setting); });
-    settings_.push_back(setting);
+void packaged_service::prepare(node_conf_draft draft, const zookeeper_folders& folders,
+                               const node_placement& placement) {
+  draft_ = std::move(draft);
+  draft_.values["data-dir"] = troupe::quoted(placement.data_dir().string());
+  draft_.own.erase("data-dir");
+  log_dir_ = placement.log_dir();
+  auto loaded = load_draft(draft_);
+  if (!loaded.errors.empty()) throw usage_error(joined(loaded.errors, "\n"));
+  config_ = std::move(loaded.config);
+  for (const auto& [key, file] : input_files_of(draft_)) copy_if_needed(file, folders);
+  keytabs_ = keytabs_of(config_);
+  for (const auto& keytab : keytabs_) copy_if_needed(keytab, folders);
+  std::erase_if(keytabs_, [&](const auto& keytab) { return !copies_.contains(keytab); });
+  if (keytabs_.empty()) return;
+  // The JAAS files must name the copies of their keytabs.
+  if (!config_.sasl_users.empty()) copy(config_.sasl_users);
+  if (!config_.link_secret_section.empty()) copy(config_.link_secret);
+}
+
+std::string packaged_service::with_copied_keytabs(std::string text, const std::filesystem::path& directory) const {
+  for (const auto& keytab : keytabs_) {
+    const auto original = keytab.string() + '"';
+    const auto copied = (directory / copies_.at(keytab).name).string() + '"';
+    for (auto at = text.find(original); at != std::string::npos; at = text.find(original, at + copied.size()))
+      text.replace(at, original.size(), copied);
   }
-  std::erase_if(settings_, [](const auto& setting) { return key_of_setting(setting) == "data-dir"; });
-  if (data_dir != default_data_dir) settings_.push_back("data-dir=" + data_dir.string());
-  definitions_ = definitions_in_environment(
-      {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS"});
-  definitions_.insert(definitions_.end(), source.definitions.begin(), source.definitions.end());
+  return text;
 }
 
-std::string packaged_service::zoo_cfg_text(const std::filesystem::path& data_dir) const {
-  return without_keys(copied_lines_, {"db.autocreate"}) +
-         "\n# Added by `troupe migrate in`. Nodes without data must not serve an empty tree.\n"
-         "db.autocreate=false\ndataDir=" +
-         data_dir.string() + "\n";
+node_conf_draft packaged_service::with_copies_in(const std::filesystem::path& directory) const {
+  auto draft = draft_;
+  for (const auto& [key, file] : input_files_of(draft_))
+    if (const auto found = copies_.find(file); found != copies_.end())
+      draft.values[key] = troupe::quoted((directory / found->second.name).string());
+  if (const auto properties = draft.values.find("jaas-properties"); properties != draft.values.end())
+    properties->second = with_copied_keytabs(properties->second, directory);
+  return draft;
 }
 
-std::string packaged_service::options_text() const {
-  std::string options = std::string("--zoo-cfg=") + zoo_cfg;
-  for (const auto& setting : settings_) options += " " + option_word("--set=" + setting);
-  for (const auto& definition : definitions_) options += " " + option_word("--property=" + definition);
-  std::istringstream lines(read_configuration_file(options_file).text);
-  std::string text;
-  for (std::string line; std::getline(lines, line);)
-    if (!line.starts_with("TROUPE_OPTIONS=")) text += line + "\n";
-  return text + "TROUPE_OPTIONS=\"" + options + "\"\n";
+void packaged_service::write_copies(const std::filesystem::path& directory) const {
+  for (const auto& [original, copied] : copies_) {
+    const bool is_jaas = original == config_.sasl_users || original == config_.link_secret;
+    write_file(directory / copied.name, is_jaas ? with_copied_keytabs(copied.content, directory) : copied.content,
+               false);
+  }
 }
 
 std::vector<std::string> packaged_service::obstacles() const {
-  options_text();
-  if (persistence::is_used_by_node(home)) return {"it runs already, with other data: stop it first"};
+  // These messages name the original files.
+  if (auto unusable = unusable_files(config_); !unusable.empty()) return unusable;
   const service_identity acting(user_, group_);
   const trial_directory trial;
-  write_file(trial.path / "zoo.cfg", zoo_cfg_text(trial.path), false);
-  if (myid_) write_file(trial.path / "myid", *myid_, false);
-  node_actor_config caf;
-  const auto loaded = load_zoo_cfg(trial.path / "zoo.cfg", caf, settings_, definitions_).loaded;
+  write_copies(trial.path);
+  const auto loaded = load_draft(with_copies_in(trial.path));
   auto found = loaded.errors.empty() ? unusable_files(loaded.config) : loaded.errors;
-  auto needed = found.empty() ? secret_files_of(loaded.config) : std::set<std::filesystem::path>{};
-  needed.insert(data_dir_ / "log");
-  for (const auto& path : needed)
-    if (is_hidden_by_unit(path))
-      found.push_back(path.string() + ": systemd hides /home and /root from it; use another directory");
+  for (const auto& keytab : keytabs_of(loaded.config))
+    if (copies_.contains(keytab))
+      found.push_back(keytab.string() +
+                      ": must be copied, but the JAAS file builds its path from parts; write the full path there");
 
-  const auto require_access = [&](const std::filesystem::path& directory, int mode) {
-    if (::access(directory.c_str(), mode) == 0 || errno == ENOENT) return;
+  const auto require_access = [&](const std::filesystem::path& directory) {
+    if (::access(directory.c_str(), X_OK) == 0 || errno == ENOENT) return;
     const auto reason = std::generic_category().message(errno);
     found.push_back(directory.string() + ": " + reason + "; give that user access to it and to its parents");
   };
-  require_access(std::filesystem::path(zoo_cfg).parent_path(), X_OK);
-  require_access(data_dir_.parent_path(), X_OK);
-  if (found.empty()) require_access(data_dir_ / "log", R_OK | W_OK | X_OK);
-  for (const auto* hidden : {"/home/", "/root/", "/usr/", "/etc/"})
-    if (data_dir_.string().starts_with(hidden))
-      found.push_back(std::string("systemd lets it write nothing below ") + hidden + ": choose another data-dir");
+  require_access(service_paths::configuration_dir);
+  require_access(config_.data_dir.parent_path());
+  if (log_dir_.parent_path() != config_.data_dir) require_access(log_dir_.parent_path());
   return found;
+}
+
+void packaged_service::print_plan() const {
+  std::cout << "  - Write the configuration to " << service_paths::node_conf << ", which you edit from now on.\n";
+  if (!draft_.own.empty()) std::cout << "  - Keep your own keys in it: " << joined(draft_.own, ", ") << ".\n";
+  if (copies_.empty()) return;
+  std::cout << "  - Copy these files to " << service_paths::copied_secrets_dir
+            << ". From now on, renew certificates and change passwords there:\n";
+  for (const auto& [original, copied] : copies_) std::cout << "      " << original.string() << "\n";
 }
 
 void packaged_service::write_file(const std::filesystem::path& file, const std::string& text, bool is_public) const {
@@ -231,22 +222,41 @@ void packaged_service::write_file(const std::filesystem::path& file, const std::
   persistence::sync_directory(file.parent_path());
 }
 
-void packaged_service::install() const {
+void packaged_service::create_home() const {
+  const std::filesystem::path home = service_paths::home;
+  if (std::filesystem::create_directories(home)) std::filesystem::permissions(home, std::filesystem::perms::owner_all);
+  if (::chown(home.c_str(), user_, group_) != 0) persistence::fail_file(home, "change its owner", errno);
+}
+
+/// Without TROUPE_OPTIONS, the service reads node.conf.
+void packaged_service::remove_service_options() const {
   using std::filesystem::perms;
-  for (const auto& directory : {std::filesystem::path(home), data_dir_}) {
-    if (std::filesystem::create_directories(directory)) std::filesystem::permissions(directory, perms::owner_all);
-    if (::lchown(directory.c_str(), user_, group_) != 0) persistence::fail_file(directory, "change its owner", errno);
+  const auto before = read_configuration_file(service_paths::options_file).text;
+  std::istringstream lines(before);
+  std::string text;
+  for (std::string line; std::getline(lines, line);)
+    if (!line.starts_with("TROUPE_OPTIONS=")) text += line + "\n";
+  if (text != before) {
+    const auto permissions = std::filesystem::status(service_paths::options_file).permissions();
+    write_file(service_paths::options_file, text, (permissions & perms::others_read) != perms::none);
   }
-  if (myid_) {
-    const service_identity acting(user_, group_);
-    write_file(std::filesystem::path(home) / "myid", *myid_, true);
+  const std::string former = service_paths::copied_zoo_cfg;
+  if (read_copied_zoo_cfg(former)) std::filesystem::rename(former, former + ".before-migration");
+}
+
+void packaged_service::install(migration_record record, bool is_private) const {
+  const std::filesystem::path copies = service_paths::copied_secrets_dir;
+  if (!copies_.empty()) {
+    std::filesystem::create_directory(copies);
+    if (::lchown(copies.c_str(), 0, group_) != 0 || ::chmod(copies.c_str(), 0750) != 0)
+      persistence::fail_file(copies, "change its owner", errno);
+    write_copies(copies);
   }
-  write_file(zoo_cfg, zoo_cfg_text(home), is_public_);
-  // Flags may hold passwords, and so may the other variables of an existing file.
-  const auto before = std::filesystem::status(options_file);
-  const bool was_public =
-      !std::filesystem::exists(before) || (before.permissions() & perms::others_read) != perms::none;
-  write_file(options_file, options_text(), was_public && definitions_.empty() && settings_.empty());
+  const auto draft = with_copies_in(copies);
+  write_file(service_paths::node_conf, draft.text(), !is_private && !draft.has_passwords());
+  record.generated = draft.generated();
+  record.write();
+  remove_service_options();
 }
 
 }  // namespace troupe::tools

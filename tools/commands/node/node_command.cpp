@@ -292,7 +292,15 @@ run_command add_node(CLI::App& app) {
   command->add_flag("--new", options->is_new,
                     "bootstraps a new ensemble once a majority of its nodes is started with this flag. Without\n"
                     "the flag, the first start needs all voters, because an empty node may have lost its data");
-  return [options] { return node_command(*options); };
+  return [options] {
+    if (auto migrated = with_migrated_configuration(options->source);
+        !options->print_config && migrated.zoo_cfg != options->source.zoo_cfg) {
+      complain("`troupe migrate in` has replaced " + options->source.zoo_cfg.string() + " and the -D flags with " +
+               migrated.config_file.string() + ", so the node reads that file");
+      options->source = std::move(migrated);
+    }
+    return node_command(*options);
+  };
 }
 
 }  // namespace troupe::tools

@@ -1,0 +1,19 @@
+#pragma once
+/// The files of the systemd service that the .deb and the RPM install, and those that `troupe migrate in` adds.
+
+namespace troupe::service_paths {
+
+inline constexpr auto configuration_dir = "/etc/troupe";
+inline constexpr auto node_conf = "/etc/troupe/node.conf";
+inline constexpr auto options_file = "/etc/default/troupe";
+inline constexpr auto home = "/var/lib/troupe";
+
+inline constexpr auto migration_record = "/etc/troupe/migrated-from";
+inline constexpr auto copied_secrets_dir = "/etc/troupe/from-zookeeper";
+inline constexpr auto observed_server = "/var/cache/troupe/zookeeper-server";
+
+/// Release 0.8 gave the service this copy of ZooKeeper's configuration, and this data directory.
+inline constexpr auto copied_zoo_cfg = "/etc/troupe/zoo.cfg";
+inline constexpr auto inner_data_dir = "/var/lib/troupe/troupe";
+
+}  // namespace troupe::service_paths
