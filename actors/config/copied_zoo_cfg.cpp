@@ -8,6 +8,7 @@
 
 #include "actors/config/configuration_source.hpp"
 #include "actors/config/service_paths.hpp"
+#include "actors/config/zoo_cfg.hpp"
 #include "actors/config/zookeeper_folders.hpp"
 #include "actors/config/zookeeper_unit.hpp"
 #include "base/java_properties.hpp"
@@ -31,15 +32,24 @@ std::string original_lines(const std::string& text) {
   return original;
 }
 
-std::string missing_flags(const copied_zoo_cfg& copy, std::vector<std::string> definitions) {
-  for (auto& definition : definitions_in_environment(
-           {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS"}))
-    definitions.push_back(std::move(definition));
+/// The original file may have had such comments too, as Debian's has, so only the directory itself shows which line counted.
+std::string used_directory(const std::string& lines, const std::string& key) {
+  std::string used;
+  for (const auto& property : java_properties(lines)) {
+    std::error_code hidden;
+    if (property.key == key && (std::filesystem::exists(property.value + "/version-2", hidden) || hidden))
+      used = property.value;
+  }
+  return used;
+}
+
+std::string missing_flags(const copied_zoo_cfg& copy, const std::vector<std::string>& definitions) {
   const unit_files units;
   const auto flags = units.flags_of(units.unit_of(copy.original.empty() ? "/" : copy.original), copy.original);
   auto names = flags.computed;
   for (const auto& [name, value] : flags.properties) names.insert(name);
-  for (const auto& definition : definitions) names.erase(split_definition(definition).key);
+  for (const auto& definition : with_environment_definitions(definitions))
+    names.erase(split_definition(definition).key);
   std::erase_if(names, [](const std::string& name) { return !affects_node(name); });
   return joined(names, ", ");
 }
@@ -52,13 +62,16 @@ std::optional<copied_zoo_cfg> read_copied_zoo_cfg(const std::filesystem::path& f
   if (marker == std::string::npos) return std::nullopt;
   const auto original = original_lines(text.substr(0, marker));
   copied_zoo_cfg copy;
-  for (const auto* key : {"dataDir", "dataLogDir"})
-    if (const auto directory = last_value_of(original, key); !directory.empty())
-      copy.directories.emplace_back(directory);
+  auto data = used_directory(original, "dataDir");
+  // A purge of ZooKeeper may have deleted it.
+  if (data.empty()) data = last_value_of(original, "dataDir");
+  if (data.empty()) return copy;
+  copy.directories = {data};
+  if (const auto log = used_directory(original, "dataLogDir"); !log.empty()) copy.directories.emplace_back(log);
   for (const auto& candidate : unit_files().possible_zoo_cfgs()) {
-    if (copy.directories.empty() || !copy.original.empty()) break;
-    if (last_value_of(read_configuration_file(candidate).text, "dataDir") == copy.directories.front())
-      copy.original = candidate;
+    if (last_value_of(read_configuration_file(candidate).text, "dataDir") != data) continue;
+    copy.original = candidate;
+    break;
   }
   return copy;
 }
@@ -74,11 +87,10 @@ std::vector<std::string> migration_risks(const std::filesystem::path& file, cons
   const std::set needed{config.data_dir,        config.data_dir / "log",     config.tls.certificate,
                         config.tls.authorities, config.link_tls.certificate, config.link_tls.authorities,
                         config.sasl_users,      config.link_secret};
-  for (const auto& path : needed) {
-    if (path.empty() || folders.containing(path).empty()) continue;
-    risks.push_back(without_links(path).string() + " is in ZooKeeper's folder " + folders.containing(path).string() +
-                    ", which a purge deletes");
-  }
+  std::set<std::string> used;
+  for (const auto& path : needed)
+    if (!path.empty() && !folders.containing(path).empty()) used.insert(without_links(path).string());
+  if (!used.empty()) risks.push_back("removing ZooKeeper would delete " + joined(used, ", "));
   if (!copy->directories.empty()) {
     // The node's user often cannot enter dataDir, and release 0.8 always made the link.
     const auto link = copy->directories.front() / "troupe";

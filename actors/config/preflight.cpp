@@ -21,6 +21,7 @@
 #include "actors/io/tls_names.hpp"
 #include "actors/kerberos/acceptor.hpp"
 #include "base/socket_address.hpp"
+#include "base/text.hpp"
 #include "persistence/directory/directory_state.hpp"
 
 namespace troupe {
@@ -224,7 +225,10 @@ std::string peer_certificate_mismatch(const node_config& config) {
   auto* certificate = SSL_CTX_get0_certificate(own.context.get());
   const auto names = io::certificate_names(certificate);
   const auto host = std::ranges::find(config.members, config.id, &member_config::id)->address.host;
-  if (host != "0.0.0.0" && host != "::") {
+  const auto is_local = [](const member_config& member) { return is_loopback(member.address.host); };
+  const bool is_only_for_binding =
+      host == "0.0.0.0" || host == "::" || (is_loopback(host) && !std::ranges::all_of(config.members, is_local));
+  if (!is_only_for_binding) {
     if (io::is_certificate_for(certificate, host)) return {};
     return "its peers know it as " + host + ", but its certificate is for " + names;
   }

@@ -184,13 +184,17 @@ zoo_cfg_result read_translation(translation& to, const std::vector<std::string>&
 
 namespace troupe {
 
-zoo_cfg_result load_zoo_cfg(const std::filesystem::path& file, node_actor_config& caf,
-                            const std::vector<std::string>& settings, const std::vector<std::string>& definitions) {
+std::vector<std::string> with_environment_definitions(const std::vector<std::string>& definitions) {
   // In the order in which the JVM that zkServer.sh starts would apply them.
   auto flags = definitions_in_environment(
       {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS"});
   flags.insert(flags.end(), definitions.begin(), definitions.end());
-  zoo::translation to(file, flags, settings);
+  return flags;
+}
+
+zoo_cfg_result load_zoo_cfg(const std::filesystem::path& file, node_actor_config& caf,
+                            const std::vector<std::string>& settings, const std::vector<std::string>& definitions) {
+  zoo::translation to(file, with_environment_definitions(definitions), settings);
   zoo::translate_all(to);
   return zoo::read_translation(to, settings, caf);
 }

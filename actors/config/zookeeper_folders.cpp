@@ -115,9 +115,10 @@ std::filesystem::path zookeeper_folders::containing(const std::filesystem::path&
       if (is_within(name, folder)) return folder;
   // A recursive change of owner may have reached our own folder already, which does not make it ZooKeeper's.
   if (user_ == 0 || is_within(names[1], service_paths::home)) return {};
+  std::filesystem::path topmost;
   for (auto part = names[1]; part.has_relative_path(); part = part.parent_path())
-    if (owner_of_path(part) == user_) return part;
-  return {};
+    if (owner_of_path(part) == user_) topmost = part;
+  return topmost;
 }
 
 }  // namespace troupe

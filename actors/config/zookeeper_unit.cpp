@@ -165,12 +165,17 @@ std::string unit_files::text_of(const std::string& unit) const {
 
 std::vector<std::string> unit_files::server_units() const {
   const auto starts_server = [](const std::string& word) {
-    constexpr std::array programs{"zkServer", "zookeeper-server", "QuorumPeerMain", "ZooKeeperServerMain"};
-    return std::ranges::any_of(programs, [&](const char* name) { return word.find(name) != std::string::npos; });
+    constexpr std::array signs{"zkServer", "zookeeper-server",    "QuorumPeerMain", "ZooKeeperServerMain",
+                               "zoo.cfg",  "zookeeper.properties"};
+    return std::ranges::any_of(signs, [&](const char* sign) { return word.find(sign) != std::string::npos; });
   };
   std::vector<std::string> units;
-  for (const auto& name : names())
-    if (std::ranges::any_of(unit_values(text_of(name), "ExecStart"), starts_server)) units.push_back(name);
+  const auto starts_node = [](const std::string& word) { return word.ends_with("/troupe"); };
+  for (const auto& name : names()) {
+    const auto command = unit_values(text_of(name), "ExecStart");
+    if (std::ranges::any_of(command, starts_server) && std::ranges::none_of(command, starts_node))
+      units.push_back(name);
+  }
   return units;
 }
 

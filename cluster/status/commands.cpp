@@ -220,6 +220,9 @@ std::string node_commands::config_option() const {
 }
 
 std::string node_commands::edit_note() const {
+  if (deployed_.started_by == started_by::systemd && deployed_.is_zoo_cfg)
+    return " A zoo.cfg holds only ZooKeeper's keys. Give any other key as --set=KEY=VALUE, in TROUPE_OPTIONS of "
+           "/etc/default/troupe.";
   if (!runs_in_container()) return {};
   // The image's entry point writes this file at each start.
   const bool is_generated = deployed_.config_file.ends_with("/troupe-zoo.cfg");

@@ -50,7 +50,7 @@ class node_commands {
   std::string data_dir() const;
   std::string config_file() const;
   std::string config_option() const;
-  /// For the end of a remedy that changes the configuration: what a container needs besides. Otherwise it is empty.
+  /// For the end of a remedy that changes the configuration: what a container or a service with a zoo.cfg needs besides. Otherwise it is empty.
   std::string edit_note() const;
 
  private:

@@ -11,6 +11,11 @@ from status_reads import wait_for_finding
 
 
 class MigratingMachines(Machines):
+    def command(self, zoo_cfg):
+        """ZooKeeper has a flag that only its process shows."""
+        program, *arguments = super().command(zoo_cfg)
+        return [program, *(["-Djute.maxbuffer=1048575"] if program != harness.EXECUTABLE else []), *arguments]
+
     def migrate(self, subcommand, node, *options, code=0):
         found, out, err = harness.run("migrate", subcommand, f"--zoo-cfg={self.path(node, 'zoo.cfg')}", "--yes", *options)
         assert found == code, out + err
@@ -76,7 +81,8 @@ class WayIn(WayInCase):
     def test_clients_keep_their_locks_on_the_way_in_back_and_in_again(self):
         machines = self.start_machines()
         first, second, third = machines.order_with_leader_at(1)
-        self.assertIn("nothing was changed", machines.migrate("in", first, "--no-service", "--dry-run"))
+        plan = machines.migrate("in", first, "--no-service", "--dry-run")
+        self.assertRegex(plan, "ZooKeeper has these system properties.*jute.maxbuffer")
         self.assertIn("still runs", machines.migrate("in", first, "--no-service", code=2))
         machines.migrate_in(first)
         self.assert_locks_kept()

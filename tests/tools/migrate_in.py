@@ -123,6 +123,41 @@ class MigrateIn(harness.CommandTest):
         self.assertIn("votes only once", self.migrate(1))
         self.passed = True
 
+    def test_the_transaction_log_goes_to_a_folder_outside_zookeepers_and_can_move_later(self):
+        machines = self.machines_with((0, [b"/a"]), has_log_dir=True)
+        link = machines.path(1, "../link")
+        link.symlink_to(machines.path(1, "datalog"))
+        for unsafe in machines.path(1, "datalog/ours"), link / "ours":
+            self.assertIn("belongs to ZooKeeper", self.migrate(1, f"--log-dir={unsafe}", code=2))
+        self.write("", "used")
+        self.assertIn("is not empty", self.migrate(1, f"--log-dir={self.dir}", code=2))
+        self.assertIn("mount the disk", self.migrate(1, f"--log-dir={self.dir}/missing/log", code=2))
+
+        self.migrate(1, f"--log-dir={self.dir}/first")
+        machines.up()
+        self.connect(1).create("/b")
+        self.assertIn("nothing was changed", self.migrate(1, f"--log-dir={self.dir}/first"))
+        self.assertIn("in use", self.migrate(1, f"--log-dir={self.dir}/second", code=1))
+        inside = machines.data(1) / "troupe/log"
+        for before, after in (f"{self.dir}/first", f"{self.dir}/second"), (f"{self.dir}/second", inside):
+            machines.kill()
+            self.migrate(1, f"--log-dir={after}")
+            shutil.rmtree(before)
+            machines.up()
+            self.assertEqual(self.children(1), {"a", "b"})
+            self.assertTrue(os.path.isfile(f"{after}/data.mdb"))
+        self.assertFalse(inside.is_symlink())
+        self.passed = True
+
+    def test_a_certificate_that_the_peers_would_refuse_fails_the_dry_run(self):
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "zoo1.example.org", "127.0.0.1")[0], 0)
+        self.machines_with(*[(1, [b"/a"])] * 3, lines=f"sslQuorum=true\nssl.quorum.trustStore.location={self.dir}/ca.pem")
+        named, numbered = (f"-Dzookeeper.ssl.quorum.keyStore.location={self.dir}/{name}.pem" for name in ("zoo1.example.org", "127.0.0.1"))
+        self.assertIn("know it as 127.0.0.1, but its certificate is for zoo1.example.org", self.migrate(1, "--dry-run", named, code=2))
+        self.migrate(1, "--dry-run", named, "--set=peer-tls-verify-names=false")
+        self.migrate(1, "--dry-run", numbered)
+        self.passed = True
+
     def finding_when_it_answers(self, node):
         harness.wait_until(lambda: harness.four_letter_word(self.machines.address(node), "srvr"), "the node answers")
         return self.finding(node, "no-quorum")

@@ -43,7 +43,8 @@ zookeeper_server find_zookeeper(const std::filesystem::path& given, bool has_ser
   if (const auto record = migration_record::read(); has_service && record && !std::filesystem::exists(file))
     if (file == record->zoo_cfg || file == service_paths::copied_zoo_cfg) return {record->zoo_cfg, record->directories};
   const auto found = load_zoo_cfg_ensemble(given);
-  if (!found.loaded.errors.empty()) throw usage_error(joined(found.loaded.errors, "\n"));
+  // Options may cure the other errors.
+  if (found.directories.empty()) throw usage_error(joined(found.loaded.errors, "\n"));
   return {file, found.directories};
 }
 
@@ -117,8 +118,7 @@ void way_in_run::plan_node() {
       throw usage_error("the service runs already, with other data: stop it first");
     service_->plan_from_zookeeper(machine_->node_dir());
   } else {
-    auto zookeeper =
-        load_for_migration(o_.source.zoo_cfg, o_.source.settings, server_.definitions_with(o_.source.definitions));
+    auto zookeeper = load_for_migration(o_.source.zoo_cfg, o_.source.settings, o_.source.definitions);
     for (const auto& remark : zookeeper.remarks) complain(remark);
     own_config_ = std::move(zookeeper.loaded.config);
     plan_own_placement();
@@ -218,9 +218,10 @@ void way_in_run::print_plan() const {
   if (service_)
     service_->print_losses();
   else
-    print_advice_for_own_start(server_, o_.source, config(), placement());
+    print_advice_for_own_start(server_, o_.source, config());
   print_unmatched_ports(server_, config());
-  placement().print_disk_advice(machine_->data_dir(), machine_->log_dir());
+  // The entry point of the container image runs this command too, and its user cannot add options.
+  if (service_ || o_.consent.is_dry_run) placement().print_disk_advice(machine_->data_dir(), machine_->log_dir());
 }
 
 void way_in_run::print_next_steps() const {

@@ -168,6 +168,9 @@ std::string node_placement::advice_for_disk(const std::filesystem::path& used, c
 
 void node_placement::print_disk_advice(const std::filesystem::path& zookeeper_data,
                                        const std::filesystem::path& zookeeper_log) const {
+  if (const auto objection = objection_to(data_dir_); !objection.empty())
+    std::cout << "  - The node's data will be in an unsafe place: " << objection
+              << ". To choose another, give --set=data-dir=DIR to this command and to the node.\n";
   if (is_for_service_ && device_of(zookeeper_data) != device_of(data_dir_))
     std::cout << "  - The data will not be on the disk of dataDir. To keep it there, "
               << advice_for_disk(zookeeper_data, "--set=data-dir=", "troupe");
@@ -206,8 +209,11 @@ std::shared_ptr<void> node_placement::apply(const std::filesystem::path& model) 
   if (data_dir_ != present_dir_ && !is_unused_folder(present_dir_)) copy_into_unused(present_dir_, data_dir_);
   if (log_link_ != present_log_link_) replace_log();
   // The node would take its moved files for a copy, which may lack what it has acknowledged.
-  if (changes_anything() && std::filesystem::exists(data_dir_ / persistence::original_file) && !*found.is_copy)
+  const auto original = data_dir_ / persistence::original_file;
+  if (changes_anything() && std::filesystem::exists(original) && !*found.is_copy) {
     persistence::mark_original(data_dir_);
+    persistence::inherit_owner(original, data_dir_);
+  }
   if (!is_for_service_) return lock;
   take_back_files(data_dir_, model);
   if (persistence::read_directory(data_dir_).has_log) take_back_files(log_dir(), model);

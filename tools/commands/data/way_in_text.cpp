@@ -1,8 +1,8 @@
 #include "tools/commands/data/way_in_text.hpp"
 
-#include <algorithm>
 #include <iostream>
 
+#include "base/java_properties.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "tools/commands/data/zookeeper_unit_text.hpp"
@@ -15,6 +15,11 @@ void print_unmatched_ports(const zookeeper_server& server, const node_config& co
         << "  - The node cannot load the Java agent " << agent
         << ". If that exports metrics, add --set=metrics-port=PORT and --set=metrics-address=ADDRESS. The names of the "
            "metrics may differ, so check your alerts.\n";
+  const auto ipv4 = server.flags.properties.find("java.net.preferIPv4Stack");
+  if (ipv4 != server.flags.properties.end() && ipv4->second == "true" && config.client_address == "0.0.0.0")
+    std::cout
+        << "  - ZooKeeper listens only on IPv4, but for the node 0.0.0.0 includes IPv6. Check the firewall, or name an "
+           "address with --set=client-address=ADDRESS.\n";
   auto closed = server.ports;
   for (const auto port : {config.client_port, config.secure_client_port, config.http_port, config.metrics_port,
                           config.secure_metrics_port})
@@ -29,27 +34,21 @@ void print_unmatched_ports(const zookeeper_server& server, const node_config& co
               << joined(closed, ", ", [](auto port) { return std::to_string(port); }) << ".\n";
 }
 
-void print_advice_for_own_start(const zookeeper_server& server, const node_source& given, const node_config& config,
-                                const node_placement& placement) {
-  auto missing = server.flags.properties;
-  std::erase_if(missing, [&](const auto& property) {
-    const auto definition = property.first + "=" + property.second;
-    const auto sets_it = [&](const std::string& other) { return other.starts_with(property.first + "="); };
-    const bool matters = affects_node(property.first) || std::ranges::count(config.jaas_properties, definition) != 0;
-    return !matters || std::ranges::any_of(given.definitions, sets_it);
-  });
+void print_advice_for_own_start(const zookeeper_server& server, const node_source& given, const node_config& config) {
+  auto missing = server.flags.computed;
+  for (const auto& [name, value] : server.flags.properties) missing.insert(name);
+  std::erase_if(missing, [](const std::string& name) { return !affects_node(name); });
+  for (const auto& definition : with_environment_definitions(given.definitions))
+    missing.erase(split_definition(definition).key);
   // The values may be passwords.
   if (!missing.empty())
     std::cout << "  - ZooKeeper has these system properties. Give them to `troupe node` with -D, or the node may admit "
                  "clients that ZooKeeper refuses: "
-              << joined(missing, ", ", [](const auto& property) { return property.first; }) << ".\n";
-  if (config.http_port != 0 && !is_loopback(config.http_address) && !server.ports.contains(config.http_port))
-    std::cout
-        << "  - The node opens port " << config.http_port << " on " << config.http_address
-        << ", where ZooKeeper was not seen listening. To keep it closed, put admin.enableServer=false into zoo.cfg.\n";
-  if (const auto objection = placement.objection_to(placement.data_dir()); !objection.empty())
-    std::cout << "  - The node's data will be in an unsafe place: " << objection
-              << ". To choose another, give --set=data-dir=DIR to this command and to the node.\n";
+              << joined(missing, ", ") << ".\n";
+  if (config.http_port != 0 && !is_loopback(config.http_address) && !server.ports.empty() &&
+      !server.ports.contains(config.http_port))
+    std::cout << "  - The node opens port " << config.http_port << " on " << config.http_address
+              << ", where ZooKeeper does not listen. To keep it closed, put admin.enableServer=false into zoo.cfg.\n";
 }
 
 void print_migration_line(const zookeeper_server& server, const setup_request& request) {

@@ -7,6 +7,7 @@
 
 #include "actors/config/configuration_source.hpp"
 #include "actors/config/service_paths.hpp"
+#include "actors/config/zoo_cfg.hpp"
 #include "actors/node/container.hpp"
 #include "base/java_properties.hpp"
 #include "base/text.hpp"
@@ -136,9 +137,7 @@ void zookeeper_server::remember() const {
 }
 
 std::vector<std::string> zookeeper_server::definitions_with(const std::vector<std::string>& given) const {
-  auto overrides = definitions_in_environment(
-      {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS"});
-  overrides.insert(overrides.end(), given.begin(), given.end());
+  const auto overrides = with_environment_definitions(given);
   auto unknown = flags.computed;
   std::erase_if(unknown, [](const std::string& name) { return !affects_node(name); });
   for (const auto& definition : overrides) unknown.erase(split_definition(definition).key);
