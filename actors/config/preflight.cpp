@@ -224,7 +224,9 @@ std::string peer_certificate_mismatch(const node_config& config) {
   const auto own = tls::load(config.link_tls, tls::other_end::node);
   auto* certificate = SSL_CTX_get0_certificate(own.context.get());
   const auto names = io::certificate_names(certificate);
-  const auto host = std::ranges::find(config.members, config.id, &member_config::id)->address.host;
+  const auto self = std::ranges::find(config.members, config.id, &member_config::id);
+  if (self == config.members.end()) return {};
+  const auto& host = self->address.host;
   const auto is_local = [](const member_config& member) { return is_loopback(member.address.host); };
   const bool is_only_for_binding =
       host == "0.0.0.0" || host == "::" || (is_loopback(host) && !std::ranges::all_of(config.members, is_local));

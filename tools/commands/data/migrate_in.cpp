@@ -235,6 +235,7 @@ void way_in_run::change_service(const char* question, bool needs_stopped_node) {
   std::cout << "The plan:\n";
   service_->print_plan();
   service_->print_losses();
+  if (placement().changes_anything()) placement().print_disk_advice(machine_->data_dir(), machine_->log_dir());
   const bool is_running = persistence::is_used_by_node(service_->present_dir());
   if (is_running && needs_stopped_node && !o_.consent.is_dry_run)
     throw usage_error(

@@ -216,8 +216,10 @@ void service_setup::plan_amendment() {
   if (earlier_) definitions_ = earlier_->definitions;
   if (const auto& added = request_.source.definitions; !added.empty()) {
     // Only what the new flags change is applied, because the operator and ZooKeeper's automation may have edited both files.
+    std::vector<std::string> remarks;
     const auto translation = [&] {
       const auto zookeeper = load_for_migration(server_.zoo_cfg, draft.own_settings(), definitions_);
+      remarks = zookeeper.remarks;
       node_conf_draft translated;
       translated.take_translation(zookeeper, zookeeper.names_admin_server || draft.values.contains("http-port"));
       return translated.values;
@@ -225,6 +227,7 @@ void service_setup::plan_amendment() {
     auto before = translation();
     definitions_.insert(definitions_.end(), added.begin(), added.end());
     const auto after = translation();
+    for (const auto& remark : remarks) complain(remark);
     for (const auto& [key, value] : before) {
       if (after.contains(key)) continue;
       draft.values.erase(key);

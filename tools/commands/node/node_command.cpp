@@ -27,6 +27,7 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
+#include "actors/config/preflight.hpp"
 #include "actors/config/processors.hpp"
 #include "actors/extension/crash_trap.hpp"
 #include "actors/extension/quarantine.hpp"
@@ -266,6 +267,9 @@ int node_command(const node_options& options) {
   const auto obstacles = preflight(starting);
   for (const auto& e : obstacles) log_directly(starting, spdlog::level::err, e);
   if (!obstacles.empty()) return 2;
+  if (const auto mismatch = peer_certificate_mismatch(starting); !mismatch.empty())
+    log_directly(starting, spdlog::level::warn,
+                 "the other nodes may refuse this one: " + mismatch + " (peer-tls-verify-names)");
   const auto& directory = loaded.config.data_dir;
   if (options.is_new &&
       !persistence::read_directory(directory).has_identity) {  // with data it is not, whatever the flag says
