@@ -40,6 +40,7 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/node_source.hpp"
 #include "tools/commands/node/crash_message.hpp"
+#include "tools/commands/node/journal_priority.hpp"
 #include "tools/commands/node/log_sink.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
@@ -83,8 +84,8 @@ std::shared_ptr<spdlog::logger> open_log(const node_config& config) {
 
 /// For the time before the server log is opened, and after it is closed.
 void log_directly(const node_config& config, spdlog::level::level_enum level, const std::string& text) {
-  write_patiently(STDERR_FILENO,
-                  config.log_format == "json" ? json_log_line({"troupe", level, text}) : complaint(text));
+  const auto lines = config.log_format == "json" ? json_log_line({"troupe", level, text}) : complaint(text);
+  write_patiently(STDERR_FILENO, is_journal(STDERR_FILENO) ? with_journal_priority(level, lines) : lines);
 }
 
 /// As many descriptors as the machine lets us have, and no more connections than those: each port may have half of them.
