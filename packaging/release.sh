@@ -18,7 +18,7 @@ read_release_arguments() {
     case "$command $word" in
       *" --plain") preset=release executable=build/troupe ;;
       *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64") parts+=("$word") ;;
-      "release compose" | "release embedded" | "release kubelet" | "release sbom" | "release publish") parts+=("$word") ;;
+      "release compose" | "release disks" | "release embedded" | "release kubelet" | "release sbom" | "release publish") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
       "release compose-from-source" | "release debian-12" | "release debian-13" | "release debian-testing") source_parts+=("$word") ;;
@@ -72,7 +72,7 @@ pack_parts() {
   mkdir -p "$artifacts"
   local part
   for part in "${parts[@]}"; do
-    [[ $part != compose && $part != embedded && $part != kubelet && $part != sbom && $part != publish ]] || continue
+    [[ $part != compose && $part != disks && $part != embedded && $part != kubelet && $part != sbom && $part != publish ]] || continue
     step "pack $part"
     case $part in
       deb)
@@ -88,7 +88,7 @@ pack_parts() {
       *) packaging/bundle/pack "$part" --build=build/"$preset" --executable="$executable" --to="$artifacts" --release="$package_release" ;;
     esac
   done
-  [ "${parts[*]}" != embedded ] || return 0
+  compgen -G "$artifacts/troupe*" > /dev/null || return 0  # Some parts pack nothing.
   (cd "$artifacts" && sha256sum troupe* > SHA256SUMS)
   du -h "$artifacts"/troupe*
 }
@@ -108,11 +108,19 @@ unpack_docker() {
   touch build/docker/complete
 }
 
+dependencies_of_deb() { dpkg-deb --field "$artifacts"/troupe_*.deb Depends | sed 's/ ([^)]*)//g; s/,//g'; }
+
+make_machine_root() {
+  local needs=()
+  ! has_part deb || read -r -a needs < <(dependencies_of_deb)
+  tests/release/machine-root build/machines "${needs[@]}"
+}
+
 make_docker_roots() {
   local needs
   ! has_part image || tests/release/docker-root build/docker/zookeeper.tar zookeeper default-jre-headless
   has_part compose || return 0
-  read -r -a needs < <(dpkg-deb --field "$artifacts"/troupe_*.deb Depends | sed 's/ ([^)]*)//g; s/,//g')
+  read -r -a needs < <(dependencies_of_deb)
   tests/release/docker-root build/docker/runtime.tar "${needs[@]}" "${health_check_packages[@]}"
 }
 
@@ -166,10 +174,10 @@ release() {
     independent_step "$part" test_source_part "$part"
   done
   [ ${#source_parts[@]} = 0 ] || [ ${#parts[@]} != 0 ] || return 0
-  [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image compose chart sbom publish embedded)
+  [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image compose chart sbom publish embedded disks)
   local tests skipped=() needed=(python3-kazoo python3-pure-sasl python3-yaml openssl iproute2 debootstrap busybox-static git)
   tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
-  ! has_part deb || tests+='|^package/debian$|^release/from_debian$'
+  ! has_part deb || tests+='|^package/debian$|^release/(deb_service|init_machines|disaster_runbooks|from_debian|from_archive|live_migration)$'
   ! has_part image || tests+='|^release/(swarm|zookeeper_image)$'
   ! has_part embedded || tests+='|^package/'
   has_part deb || skipped=(-E '^package/debian$')
@@ -181,6 +189,8 @@ release() {
   ! has_part sbom || has_part image || parts+=(image)
   ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
   if has_part image || has_part deb; then needed+=(zookeeper default-jdk-headless libcurator-recipes-java); fi
+  if has_part deb || has_part rpm; then needed+=(mmdebstrap systemd-container openssh-client); fi
+  ! has_part disks || needed+=(e2fsprogs xfsprogs)
   ! has_part client || needed+=(clang libgtest-dev)
   ! has_part arm64 || needed+=(qemu-user)
   step "install"
@@ -189,6 +199,7 @@ release() {
   ! has_part kubelet || [ -e build/guest/complete ] || tests/release/guest/make-root build/guest
   ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
   ! has_part archive || install_rclone
+  ! has_part deb || unpack_prometheus
   ! has_part sbom || require_from_conda syft syft syft
   ! has_part sbom || require_from_conda trivy trivy trivy
   [[ $tests != *image* && $tests != *compose* ]] || unpack_docker
@@ -197,6 +208,7 @@ release() {
   pack_parts
   step "tests"
   [[ $tests != *image* && $tests != *compose* ]] || make_docker_roots
+  if has_part deb || has_part rpm; then make_machine_root; fi
   build release troupe bank
   ! has_part compose || build release client_actor
   ! has_part deb || build release installed

@@ -21,15 +21,16 @@ DEFAULT_CLIENTS = os.environ.get("DEFAULT_CLIENTS") == "1"
 class LockHolders:
     """Curator, Java and kazoo clients. Each holds a lock, and writes all the time."""
 
-    def __init__(self, case, connect, timeout_s=SESSION_TIMEOUT_S):
-        self._java = subprocess.Popen([*zoo_servers.JAVA, "-cp", ":".join([clients.compiled_curator_clients(), *clients.JARS]),
+    def __init__(self, case, connect, timeout_s=SESSION_TIMEOUT_S, java_flags=(), **kazoo_options):
+        jars = [clients.compiled_curator_clients(), *clients.JARS, *(jar for jar in zoo_servers.JARS if "netty" in jar)]
+        self._java = subprocess.Popen([*zoo_servers.JAVA, *java_flags, "-cp", ":".join(jars),
                                        "LockHolders", connect, "default" if DEFAULT_CLIENTS else str(timeout_s * 1000)],
                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         case.addCleanup(self._java.communicate)
         case.addCleanup(self._java.kill)
         again = {"max_tries": -1, "delay": 0.05, "max_delay": 0.2, "ignore_expire": False}
         tuned = {"timeout": timeout_s, "connection_retry": KazooRetry(**again), "command_retry": KazooRetry(**again)}
-        self.kazoo = KazooClient(connect) if DEFAULT_CLIENTS else KazooClient(connect, **tuned)
+        self.kazoo = KazooClient(**{"hosts": connect, **({} if DEFAULT_CLIENTS else tuned), **kazoo_options})
         case.addCleanup(harness.close_client, self.kazoo)
         self.kazoo.start(harness.PATIENCE_S)
         self._lock = self.kazoo.Lock("/kazoo-lock")

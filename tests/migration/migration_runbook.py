@@ -1,5 +1,5 @@
-"""docs/live-migration.md as it is written, by each kind of cut-over, under load. Its addresses and paths become the test's own, and the
-test plays ssh and rsync. Each `troupe` command is run, and must print what the page shows."""
+"""The `troupe` commands of docs/live-migration.md, by each kind of cut-over, under load. Their addresses and paths become the test's own, and
+each must print what the page shows. tests/release/live_migration.py also runs the page's other lines, on machines with systemd."""
 
 import os
 import pathlib
@@ -55,39 +55,44 @@ class Runbook(RunbookCase):
                                          "client-address": '"127.0.0.1"', "client-port": self.troupe.address(node)[1],
                                          "max-session-timeout": "120s"})
 
-    def follow(self, number):
-        commands = list(blocks_of(section(number)))
+    def follow(self, number, part=slice(None)):
+        commands = [(command, expected) for command, expected in blocks_of(section(number)) if command.startswith("troupe ")][part]
         self.assertTrue(commands)
         for command, expected in commands:
-            if found := re.fullmatch(r"ssh t(\d) systemctl enable --now troupe", command):
-                self.troupe.start(int(found[1]))
-            elif found := re.fullmatch(r"ssh zk(\d) systemctl mask --now zookeeper", command):
-                self.zookeeper.kill(int(found[1]))
-            elif found := re.fullmatch(r"rsync -a --delete zk(\d):/var/lib/zookeeper/ (\S+)", command):
-                shutil.copytree(self.zookeeper.data(int(found[1])), self.dir / found[2])
-            else:
-                self.run_troupe(self.localized(command), [self.localized(line) for line in expected])
+            self.run_troupe(self.localized(command), [self.localized(line) for line in expected])
+
+    def cut_over_by_reconfig(self):
+        self.follow("4a")
+        self.zookeeper.kill()
+
+    def cut_over_by_files(self):
+        self.follow("4b", slice(1))
+        self.zookeeper.kill()
+        for node in 1, 2:
+            shutil.copytree(self.zookeeper.data(node), self.dir / f"zk{node}-data")
+        self.follow("4b", slice(1, None))
 
     def migrate(self, cut_over, zoo_cfg):
         self.start_zookeeper(zoo_cfg)
         self.start_clients()
         self.follow("1")
         self.configure_nodes()
+        self.troupe.start()
         self.follow("2")
         self.move_early_clients()
         self.follow("3")
         self.before_cut_over()
-        self.follow(cut_over)
+        cut_over()
         self.follow("5")
         self.clients.wait_for_writes("after the cut-over")
         self.assert_connections_kept()
         self.finish_and_judge()
 
     def test_cut_over_by_reconfig(self):
-        self.migrate("4a", "reconfigEnabled=true")
+        self.migrate(self.cut_over_by_reconfig, "reconfigEnabled=true")
 
     def test_guided_cut_over(self):
-        self.migrate("4b", "")
+        self.migrate(self.cut_over_by_files, "")
 
 
 if __name__ == "__main__":

@@ -1,32 +1,29 @@
-"""The RPM in a minimal Debian root. Its RPM database is empty, so the test compares the dependencies instead of resolving them."""
+"""The RPM on a Debian machine with systemd. Its RPM database is empty, so the test compares the dependencies instead of resolving them."""
 
-import unittest
+import shutil
 
 import artifacts
 import harness
 from artifacts import BUILD, MACHINE, VERSION, run
 from service import ServicePackage
+from systemd_machines import MachinesTest
 
 
-class Rpm(ServicePackage, unittest.TestCase):
-    def rpm(self, *arguments):
-        return run("rpm", f"--root={self.root}", "--nodeps", *arguments)
-
+class Rpm(ServicePackage, MachinesTest):
     def install(self):
-        package = artifacts.artifact(f"troupe-{VERSION}-1.{MACHINE}.rpm")
-        needs = {line for line in run("rpm", f"--root={self.root}", "-qp", "--requires", package).splitlines() if "(" not in line or ".so" in line}
+        shutil.copy(artifacts.artifact(f"troupe-{VERSION}-1.{MACHINE}.rpm"), self.machines.share / "first.rpm")
+        needs = {line for line in self.sh(1, "rpm -qp --requires /share/first.rpm").splitlines() if "(" not in line or ".so" in line}
         self.assertEqual(needs, {"/bin/sh", "/usr/sbin/useradd", "coreutils"})
-        self.rpm("--install", package)
+        self.sh(1, "rpm --nodeps --install /share/first.rpm")
 
     def upgrade(self):
-        directory = artifacts.scratch()
         run(harness.SOURCE / "packaging/bundle/pack", "rpm", f"--build={BUILD}/release", f"--executable={harness.EXECUTABLE}",
-            "--release=2", f"--to={directory}")
-        self.rpm("--upgrade", *directory.glob("*.rpm"))
+            "--release=2", f"--to={self.machines.share}")
+        self.sh(1, "rpm --nodeps --upgrade /share/troupe-*.rpm")
 
     def remove(self):
-        self.rpm("--erase", "troupe")
+        self.sh(1, "rpm --nodeps --erase troupe")
 
 
 if __name__ == "__main__":
-    artifacts.main(own_network=False)
+    artifacts.main()

@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import unittest
 
 import artifacts
 import harness
@@ -24,10 +25,12 @@ WORKSTATION = 0
 POWER_ON = 'echo $$ > "$0/cgroup.procs" && exec unshare --net --mount --cgroup --pid --kill-child --mount-proc "$@"'
 # The first `read` waits for the network. systemd-nspawn exits when the machine reboots or crashes, and the loop boots it again.
 BOOT = """
-mkdir upper work root
+mkdir upper work root disk
 mount -t overlay -o "lowerdir=$1,upperdir=upper,workdir=work" none root
 echo "$0" > root/etc/hostname
 cp ../hosts root/etc/hosts
+cp -aT ../ssh root/root/.ssh
+ip link set lo up
 mount -t tmpfs none /run
 umount --recursive /sys/fs/cgroup
 mount -t cgroup2 none /sys/fs/cgroup
@@ -35,15 +38,17 @@ echo
 read -r
 while :; do
   systemd-nspawn --quiet --boot --directory=root --machine="$0" --register=no --keep-unit --console=passive --link-journal=no \\
-    --resolv-conf=off --timezone=off --bind-ro="$2/share:/share" --bind="$2/backups:/backups" >&2 || sleep 1
+    --resolv-conf=off --timezone=off --bind-ro="$2/share:/share" --bind="$2/backups:/backups" --bind="$PWD/disk:/mnt/disk" &>> console || sleep 1
 done
 """
 # While a machine is off, its cgroup lists no process, and this fails. So a command never runs on the host instead.
-SSH = """#!/bin/sh -e
+ENTER = """#!/bin/sh -e
 init=$(grep -m 1 . "{cgroup}/$1/payload/init.scope/cgroup.procs")
 shift
 exec nsenter --target="$init" --all --root --wd env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root bash -ec "cd; $*"
 """
+# The workstation and all machines share one key, and log in as root.
+SSH_CONFIG = "IdentityFile {key}\nIdentitiesOnly yes\nBatchMode yes\nStrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel error\n"
 
 
 def package():
@@ -53,7 +58,8 @@ def package():
 class Machines(harness.Servers):
     """Machine N has the Nth host name, and `self.nodes` lists these numbers. A method that takes `*nodes` acts on all if it gets none.
 
-    All machines can read `self.share` as /share, and write to `self.backups` as /backups, as if that were a network file system."""
+    All machines can read `self.share` as /share, and write to `self.backups` as /backups, as if that were a network file system.
+    Each has a second file system at /mnt/disk."""
 
     client_port = 2181
 
@@ -74,8 +80,11 @@ class Machines(harness.Servers):
         hierarchy = run("findmnt", "--noheadings", "--first-only", "--types=cgroup2", "--output=TARGET").strip()
         self._cgroup = pathlib.Path(tempfile.mkdtemp(prefix="troupe-test-", dir=hierarchy))
         cleanup.callback(self._remove_cgroup)
-        (programs / "ssh").write_text(SSH.format(cgroup=self._cgroup))
-        (programs / "ssh").chmod(0o755)
+        self._make_ssh_key()
+        scripts = {"enter": ENTER.format(cgroup=self._cgroup), "ssh": f'#!/bin/sh\nexec /usr/bin/ssh -F {self.directory}/ssh_config "$@"\n'}
+        for name, text in scripts.items():
+            (programs / name).write_text(text)
+            (programs / name).chmod(0o755)
         (programs / "troupe").symlink_to(os.path.abspath(harness.EXECUTABLE))
 
         hosts_file = self.directory / "hosts"
@@ -89,6 +98,14 @@ class Machines(harness.Servers):
             self._power_on(node, cleanup)
         for node in self.nodes:
             self._wait_for_boot(node)
+
+    def _make_ssh_key(self):
+        folder = self.directory / "ssh"
+        folder.mkdir(mode=0o700)
+        run("ssh-keygen", "-t", "ed25519", "-N", "", "-f", folder / "key")
+        shutil.copy(folder / "key.pub", folder / "authorized_keys")
+        (folder / "config").write_text(SSH_CONFIG.format(key="/root/.ssh/key"))
+        (self.directory / "ssh_config").write_text(SSH_CONFIG.format(key=folder / "key"))
 
     def _power_on(self, node, cleanup):
         host = self.hosts[node]
@@ -106,15 +123,19 @@ class Machines(harness.Servers):
         machine.stdin.flush()
 
     def _wait_for_boot(self, node):
-        self.wait_for_output(node, "test ! -e /run/before-reboot && systemctl is-system-running --wait", "running|degraded")
+        with harness.ServerLog(self.directory / self.hosts[node] / "console").shown_on_failure():
+            self.wait_for_output(node, "test ! -e /run/before-reboot && systemctl is-system-running --wait", r"\A(running|degraded)")
 
     def _remove_cgroup(self):
         harness.wait_until(lambda: "populated 0" in (self._cgroup / "cgroup.events").read_text(), "the machines' processes have ended")
         run("find", self._cgroup, "-depth", "-type", "d", "-delete")
 
-    def close(self, failed=False):
-        for node in self.nodes if failed else ():
-            print(f"---- journal of {self.hosts[node]}\n{self.run(node, 'journalctl --no-pager --lines=40').stdout}", file=sys.stderr)
+    def print_journals(self):
+        for node, host in self.hosts.items():
+            journal = self.run(node, "journalctl --no-pager --lines=25 --output=short --unit=troupe --unit=zookeeper | cut -c -300")
+            print(f"---- journal of {host}\n{journal.stdout}", file=sys.stderr)
+
+    def close(self):
         self._cleanup.close()
 
     # ---- addresses
@@ -132,8 +153,8 @@ class Machines(harness.Servers):
     # ---- commands
 
     def command(self, node, script):
-        """Runs as root, in its home directory. On the workstation, a small script named ssh leads to the machines."""
-        shell = ["bash", "-ec"] if node == WORKSTATION else ["ssh", self.hosts[node]]
+        """Runs as root, in its home directory."""
+        shell = ["bash", "-ec"] if node == WORKSTATION else ["enter", self.hosts[node]]
         return ["env", f"--chdir={self.home}", f"PATH={self.directory}/bin:{os.environ['PATH']}", *shell, script]
 
     def run(self, node, script, answer=None):
@@ -166,6 +187,10 @@ class Machines(harness.Servers):
     def write(self, node, path, text):
         self.sh(node, f"mkdir -p {os.path.dirname(path)} && printf %s {shlex.quote(text)} > {path}")
 
+    def journal(self, node, options=""):
+        """The server log, with all lines that the journal has received so far."""
+        return self.sh(node, f"journalctl --sync && journalctl --unit=troupe --output=cat {options}")
+
     def unit_property(self, node, unit, name):
         return self.sh(node, f"systemctl show --value --property={name} {unit}").strip()
 
@@ -174,9 +199,37 @@ class Machines(harness.Servers):
         for node in nodes or self.nodes:
             self.sh(node, "dpkg --install /share/troupe.deb && chown troupe: /backups")
 
+    def listening_ports(self, node):
+        """The TCP ports that other machines can reach."""
+        addresses = (line.split()[3] for line in self.sh(node, "ss --no-header --listening --tcp --numeric").splitlines())
+        return {int(address.rpartition(":")[2]) for address in addresses if "127.0.0.1" not in address}
+
     def reboot(self, *nodes):
         for node in nodes or self.nodes:
             # The shutdown may end the command before it exits.
             self.run(node, "touch /run/before-reboot && systemctl reboot")
         for node in nodes or self.nodes:
             self._wait_for_boot(node)
+
+
+class MachinesTest(unittest.TestCase):
+    """Prints the machines' journals if a test fails. The machines of `boot` last for one test."""
+
+    machines = None
+
+    def boot(self, *hosts):
+        self.machines = Machines(*hosts)
+        return self.machines
+
+    def sh(self, *arguments, **options):
+        return self.machines.sh(*arguments, **options)
+
+    def run(self, result=None):
+        before = len(result.failures + result.errors)
+        try:
+            super().run(result)
+            if self.machines and len(result.failures + result.errors) > before:
+                self.machines.print_journals()
+        finally:
+            if "machines" in vars(self):
+                self.machines.close()

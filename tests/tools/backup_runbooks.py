@@ -1,4 +1,4 @@
-"""Runs the shell blocks of docs/backup.md and of undelete as they are written. disaster_runbooks.py has the rest of docs/disaster.md."""
+"""Runs the shell blocks of docs/backup.md and of undelete as they are written. tests/release/disaster_runbooks.py has the rest of docs/disaster.md."""
 import re
 import subprocess
 import unittest

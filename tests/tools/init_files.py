@@ -1,4 +1,4 @@
-"""The files that `troupe init` writes, and what it refuses. init_machines.py runs them."""
+"""The files that `troupe init` writes, and what it refuses. tests/release/init_machines.py runs them."""
 
 import os
 import subprocess

@@ -1,27 +1,65 @@
-"""Runs docs/disaster.md, and the commands that `troupe status` prints, as they are written, on machines with the service."""
+"""Runs docs/disaster.md, and the commands that `troupe status` prints, as they are written, on machines with systemd."""
 import json
 import os
 import re
-import unittest
 
 from kazoo.client import KazooClient
 
+import artifacts
 import harness
-import service_machines
+import zoo_servers
 from runbook import Runbook
-from service_machines import DATA, USER
+from systemd_machines import MachinesTest
 
 CONFIG = "--zoo-cfg=/etc/troupe/zoo.cfg"
+DATA = "/var/lib/troupe/troupe"
+OPTIONS = f"""TROUPE_OPTIONS="{CONFIG} --set=ballast=false '--set=backup={{to = \\"/backups\\", log-every = 100ms}}'"\n"""
+# The transaction log has its own disk.
+INSTALL = f"""
+mkdir -p {DATA}/log
+mount -t tmpfs -o mode=755 none {DATA}/log
+chown -R troupe: /var/lib/troupe
+mkdir -m 700 {DATA}/log/lost+found
+chown root:troupe /backups
+chmod 2770 /backups
+"""
 
 
-@unittest.skipUnless(service_machines.available, "no right to mount a small file system")
-class Service(unittest.TestCase):
+class Service(MachinesTest):
     def start(self, size):
-        self.machines = service_machines.ServiceMachines(size)
-        self.addCleanup(self.machines.close)
-        self.sh = self.machines.sh
-        self.machines.up()
+        """Sets the nodes up as docs/install.md does with a zoo.cfg."""
+        machines = self.boot(*(f"zoo{node}" for node in range(1, size + 1)))
+        machines.install_troupe()
+        servers = "".join(f"server.{node}={machines.ip(node)}:2888:3888;{machines.ip(node)}:2181\n" for node in machines.nodes)
+        for node in machines.nodes:
+            machines.write(node, "/etc/troupe/zoo.cfg", f"dataDir=/var/lib/troupe\n{zoo_servers.COMMON_LINES}{servers}")
+            machines.write(node, "/var/lib/troupe/myid", f"{node}\n")
+            machines.write(node, "/etc/default/troupe", OPTIONS)
+            self.sh(node, INSTALL)
+        self.up()
         self.write(b"good")
+
+    def sh(self, node, script, answer="y", succeeds=True):
+        return self.machines.sh(node, script, answer, succeeds)
+
+    def systemctl(self, verb, *nodes):
+        for node in nodes or self.machines.nodes:
+            self.sh(node, f"systemctl {verb} troupe")
+
+    def up(self):
+        self.systemctl("start")
+        self.machines.wait_for_all()
+        for node in self.machines.nodes:
+            self.machines.metrics(node).wait_until(lambda now: now and now["ensemble_level"] == now["known_level"], "the feature level has risen")
+
+    def kill(self, node):
+        """The stop keeps systemd from starting the node again."""
+        self.sh(node, "systemctl kill --signal=KILL troupe && systemctl stop troupe")
+
+    def lose_disks(self, *nodes):
+        self.systemctl("stop", *nodes)
+        for node in nodes or self.machines.nodes:
+            self.sh(node, f"find {DATA} -mindepth 1 ! -path {DATA}/log ! -name lost+found -delete")
 
     def connect(self, node=1):
         client = KazooClient(self.machines.host(node))
@@ -44,10 +82,10 @@ class Service(unittest.TestCase):
             client.sync("/")
             self.assertEqual(client.get("/app/config")[0], value)
             harness.close_client(client)
-            self.assertEqual(self.sh(node, f"find {DATA} -ignore_readdir_race ! -uid {USER} ! -name lost+found"), "")
+            self.assertEqual(self.sh(node, f"find {DATA} -ignore_readdir_race ! -user troupe ! -name lost+found"), "")
 
     def block(self, heading, ours=None):
-        ours = {"--config-file=/etc/troupe/node.conf": CONFIG, "DATA-DIR": DATA, "/backups": self.machines.repository, **(ours or {})}
+        ours = {"--config-file=/etc/troupe/node.conf": CONFIG, "DATA-DIR": DATA, **(ours or {})}
         return Runbook("disaster.md", heading, None, ours).block("sh")
 
     def remedy(self, finding, word, node=1):
@@ -59,7 +97,7 @@ class Service(unittest.TestCase):
 
     def test_single_nodes_are_repaired(self):
         self.start(3)
-        self.machines.kill(2)
+        self.kill(2)
         self.sh(2, f"truncate -s 100 {DATA}/state/data.mdb")
         self.sh(2, self.remedy("node-down", "systemctl start"))
         self.machines.wait_for_all()
@@ -67,24 +105,24 @@ class Service(unittest.TestCase):
         self.sh(3, self.block("A node is down"))
         self.machines.wait_for_all()
         self.assertIn("good", self.sh(3, f"troupe log --data={DATA}/damaged"))
-        self.machines.kill(3)
+        self.kill(3)
         self.sh(3, self.block("A disk is full"))
         self.assert_serves(b"good")
 
     def test_a_lost_quorum_is_recovered(self):
         self.start(3)
-        self.machines.lose_disks(2, 3)
+        self.lose_disks(2, 3)
         command = self.remedy("no-quorum", "troupe recover")
         self.assertIn(command, self.block("No quorum"))
         self.sh(1, command)
         self.assert_serves(b"good", 1)
-        self.machines.start()
+        self.systemctl("start")
         self.assert_serves(b"good")
 
     def test_all_disks_are_lost_and_then_the_ensemble_goes_back_in_time(self):
         self.start(3)
-        self.machines.lose_disks()
-        self.machines.up()
+        self.lose_disks()
+        self.up()
         self.sh(1, self.remedy("backup-failing", "backup list"))
         self.sh(1, self.remedy("backup-failing", "troupe restore"))
         self.assertTrue(all(map(self.machines.mode, self.machines.nodes)))
@@ -98,9 +136,9 @@ class Service(unittest.TestCase):
         self.assertIn("Lost: ", self.sh(2, commands, answer="n", succeeds=False))
         self.assert_serves(b"bad")
         # A clone whose file still lists the other nodes.
-        clone = (f"sed 's|^dataDir=.*|dataDir=/var/lib/clone|; /^server.2/s|127.0.0.1|127.0.0.2|g' /etc/troupe/zoo.cfg > ~/clone.cfg; "
-                 f"mkdir /var/lib/clone; echo 2 > /var/lib/clone/myid; "
-                 f"troupe restore --zoo-cfg=$HOME/clone.cfg --repository={self.machines.repository} --replace")
+        clone = ("sed 's|^dataDir=.*|dataDir=/var/lib/clone|; /^server.2/s|192.0.2.2|127.0.0.2|g' /etc/troupe/zoo.cfg > ~/clone.cfg; "
+                 "mkdir /var/lib/clone; echo 2 > /var/lib/clone/myid; "
+                 "troupe restore --zoo-cfg=$HOME/clone.cfg --repository=/backups --replace")
         self.assertIn("Nothing was changed", self.sh(2, clone, succeeds=False))
         self.sh(2, commands)
         self.assert_serves(b"wanted")
@@ -111,49 +149,51 @@ class Service(unittest.TestCase):
         self.start(3)
         # Each start assigns the backups anew, so the old ensemble has a later assignment than the restored one will have.
         for value in b"second start", b"third start":
-            self.machines.stop()
-            self.machines.up()
+            self.systemctl("stop")
+            self.up()
             self.write(value)
-        self.machines.stop()
-        self.machines.lose_disks(1)
-        self.sh(1, f"install -o {USER} /dev/null {DATA}/resync")
-        self.machines.start(2)
+        self.systemctl("stop")
+        self.lose_disks(1)
+        self.sh(1, f"install -o troupe /dev/null {DATA}/resync")
+        self.systemctl("start", 2)
         self.machines.wait_for(lambda: "node 2 is unreachable" not in self.sh(1, f"troupe restore {CONFIG} --dry-run"), "node 2 answers")
         self.assertIn("node 3 is unreachable", self.sh(1, f"sudo troupe restore {CONFIG}"))
-        self.machines.start()
+        self.systemctl("start")
         self.write(b"restored")
-        logs = [self.machines.server_log(node).from_now() for node in self.machines.nodes]
+        earlier = {node: self.machines.journal(node) for node in self.machines.nodes}
         self.sh(3, self.remedy("node-fenced", "resync", 3))
         self.assert_serves(b"restored")
         self.machines.wait_for(lambda: sorted(map(self.machines.mode, self.machines.nodes), key=str) == ["follower", "follower", "leader"], "all vote")
         self.write(b"archived again")
-        self.machines.stop()
-        for log in logs:
-            self.assertNotRegex(log.wait_for("SIGTERM: stopping"), "--take-over|lease on the repository to expire")
+        self.systemctl("stop")
+        for node in self.machines.nodes:
+            log = self.machines.journal(node).removeprefix(earlier[node])
+            self.assertIn("SIGTERM: stopping", log)
+            self.assertNotRegex(log, "--take-over|lease on the repository to expire")
 
     def test_writes_that_an_outage_kept_from_the_repository_are_restored(self):
         self.start(1)
-        os.chmod(self.machines.repository, 0o700)
+        os.chmod(self.machines.backups, 0o700)
         first, second, _ = (self.write(value, archived=False) for value in (b"first", b"second", b"bad"))
         self.sh(1, f"troupe restore {CONFIG} --replace --to-time={first.mtime}")
         self.assert_serves(b"first")
-        os.chmod(self.machines.repository, 0o2770)
+        os.chmod(self.machines.backups, 0o2770)
         self.write(b"on the new timeline")
-        self.machines.stop()
+        self.systemctl("stop")
         self.assertIn("/before-", self.sh(1, f"troupe restore {CONFIG} --into={DATA} --replace --to-zxid={second.mzxid:#x}"))
-        self.machines.start()
+        self.systemctl("start")
         self.assert_serves(b"second")
 
     def test_stopped_nodes_get_their_data_in_the_right_directory(self):
         self.start(1)
         earlier = self.write(b"earlier")
         later = self.write(b"later")
-        self.machines.lose_disks()
+        self.lose_disks()
         self.sh(1, f"chown -R 0:0 {DATA}")
         self.sh(1, self.block("Restore into a directory", {"DATA-DIR": "/var/lib/troupe"}))
         self.sh(1, f"troupe recover --data={DATA} --in-place --use=data")
 
-        restore = f"troupe restore --repository={self.machines.repository}"
+        restore = "troupe restore --repository=/backups"
         for one, other in (earlier, later), (later, earlier):
             mark = re.search(r"--mark=[^,]+", self.sh(1, f"{restore} --into=/var/lib/{one.mzxid} --to-time={one.mtime}"))[0]
             self.assertEqual(self.sh(1, f"find /var/lib/{one.mzxid} -uid 0"), "")
@@ -161,15 +201,15 @@ class Service(unittest.TestCase):
             self.assertIn("not the requested moment", self.sh(1, f"{again} --to-time={other.mtime}", succeeds=False))
             self.sh(1, f"{again} --to-time={one.mtime}")
         self.assertIn("holds restored data", self.sh(1, f"troupe node {CONFIG} --set=data-dir=/var/lib/{later.mzxid}/troupe", succeeds=False))
-        self.machines.start()
+        self.systemctl("start")
         self.assert_serves(b"later")
 
         # A command was killed while it moved the old files.
-        self.machines.stop()
-        self.sh(1, f"cd {DATA}; mv /var/lib/{earlier.mzxid} next; mkdir before-next; mv state before-next; chown -R {USER} *next")
-        self.machines.start()
+        self.systemctl("stop")
+        self.sh(1, f"cd {DATA}; mv /var/lib/{earlier.mzxid} next; mkdir before-next; mv state before-next; chown -R troupe *next")
+        self.systemctl("start")
         self.assert_serves(b"earlier")
 
 
 if __name__ == "__main__":
-    harness.main()
+    artifacts.main()

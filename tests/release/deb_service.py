@@ -1,0 +1,104 @@
+"""The service of the .deb, on machines with systemd."""
+
+import json
+
+from kazoo.client import KazooClient
+
+import artifacts
+import harness
+from artifacts import VERSION, run
+from service import ServicePackage
+from systemd_machines import MachinesTest
+from under_writes import UnderWrites
+
+NODE_CONF = "/etc/troupe/node.conf"
+
+
+class DebService(ServicePackage, MachinesTest, UnderWrites):
+    def install(self):
+        self.machines.install_troupe()
+
+    def upgrade(self, node=1):
+        second = self.machines.share / "second.deb"
+        if not second.exists():
+            files = artifacts.scratch()
+            run("dpkg-deb", "--raw-extract", self.machines.share / "troupe.deb", files)
+            run("sed", "-i", f"s/^Version: .*/Version: {VERSION}-2/", files / "DEBIAN/control")
+            run("dpkg-deb", "-Znone", "--build", files, second)
+        self.sh(node, "apt-get install -y /share/second.deb")
+
+    def remove(self):
+        self.assertIn("stay in /var/lib/troupe", self.sh(1, "apt-get remove -y troupe"))
+        self.sh(1, f"test -e {NODE_CONF}")
+
+    def add_key(self, line):
+        self.machines.write(1, NODE_CONF, self.sh(1, f"cat {NODE_CONF}") + line + "\n")
+
+    def test_an_ensemble_is_upgraded_under_writes_and_then_purged(self):
+        machines = self.boot("zoo1", "zoo2", "zoo3")
+        self.install()
+        members = ", ".join(f'{{id = {node}, address = "{host}:2681"}}' for node, host in machines.hosts.items())
+        for node in machines.nodes:
+            machines.write(node, NODE_CONF, f'[troupe]\nid = {node}\ndata-dir = "/var/lib/troupe"\nclient-address = "0.0.0.0"\nmembers = [{members}]\n')
+        machines.sh_everywhere("systemctl enable --now troupe")
+        machines.wait_for_all()
+        client = KazooClient(machines.connect, timeout=10)
+        self.addCleanup(harness.close_client, client)
+        client.start(harness.PATIENCE_S)
+        for node in machines.nodes:
+            with self.writes(client):
+                self.upgrade(node)
+                machines.wait_for_all()
+            self.sh(node, f"test /proc/{self.main_pid(node)}/exe -ef /usr/bin/troupe")
+        self.remove()
+        self.assertIn("Deleting this node's data: /var/lib/troupe", self.sh(1, "apt-get purge -y troupe"))
+        self.assertEqual(self.sh(1, "find /etc /var/lib /var/log -name 'troupe*' ! -path '/var/lib/dpkg/*'"), "")
+
+    def test_a_purge_empties_a_mounted_data_disk_and_deletes_the_options(self):
+        self.boot("zoo1")
+        self.install()
+        self.sh(1, "touch /mnt/disk/identity && mount --bind /mnt/disk /var/lib/troupe")
+        self.machines.write(1, "/etc/default/troupe", "TROUPE_OPTIONS=--zoo-cfg=/etc/troupe/zoo.cfg\n")
+        self.sh(1, "apt-get purge -y troupe && test ! -e /etc/default/troupe")
+        self.assertEqual(self.sh(1, "ls -A /mnt/disk"), "")
+
+    def test_systemd_restarts_a_node_that_is_killed_or_hangs(self):
+        self.start_service()
+        self.assertEqual(self.sh(1, "systemd-analyze verify --man=no troupe.service"), "")
+        self.sh(1, f"kill -KILL {self.main_pid()}")
+        self.machines.wait_for_output(1, "systemctl show --property=NRestarts troupe", "=1")
+        self.wait_until_serving()
+        self.machines.write(1, "/run/systemd/system/troupe.service.d/soon.conf", "[Service]\nWatchdogSec=5s\n")
+        self.sh(1, "systemctl daemon-reload && systemctl restart troupe")
+        hanging = self.main_pid()
+        self.sh(1, f"kill -STOP {hanging}")
+        self.machines.wait_for(lambda: self.main_pid() not in ("0", hanging), "the node is restarted")
+        self.assertIn("Watchdog timeout", self.machines.journal(1))
+        self.wait_until_serving()
+
+    def test_the_journal_knows_the_priority_of_each_line(self):
+        self.start_service()
+        self.add_key('backup = {to = "/missing"}')
+        for log_format in "text", "json":
+            self.sh(1, f"sed -i /^log-format/d {NODE_CONF}")
+            self.add_key(f'log-format = "{log_format}"')
+            self.sh(1, "systemctl restart troupe")
+            this_start = "journalctl --output=cat _SYSTEMD_INVOCATION_ID=" + self.machines.unit_property(1, "troupe", "InvocationID")
+            warnings = self.machines.wait_for_output(1, f"{this_start} -p warning", "/missing").splitlines()
+            others = self.sh(1, f"{this_start} -p info..info").splitlines()
+            level_of = (lambda line: json.loads(line)["level"]) if log_format == "json" else (lambda line: line.split()[1])
+            self.assertLessEqual(set(map(level_of, warnings)), {"warning", "error"})
+            self.assertEqual(set(map(level_of, others)), {"info"})
+        self.add_key("no-such-key = 1")
+        self.sh(1, "systemctl restart troupe", succeeds=False)
+        self.machines.wait_for_output(1, "journalctl -u troupe -p err", "no-such-key")
+
+    def test_a_repository_command_may_be_written_in_java(self):
+        self.start_service()
+        self.add_key('backup = {put = "java -version && cp %p /backups/%f", get = "cp /backups/%f %p", list = "ls /backups", remove = "rm /backups/%f"}')
+        self.sh(1, "troupe cli create /a && systemctl restart troupe")
+        self.machines.wait_for_output(1, "troupe status", "backups: the newest")
+
+
+if __name__ == "__main__":
+    artifacts.main()

@@ -1,0 +1,103 @@
+"""The steps of docs/from-zookeeper.md and of the production checklist, on machines with systemd. Every line comes from the manual."""
+
+import re
+import sys
+
+import harness
+import zoo_servers
+from runbook import Runbook
+from systemd_machines import WORKSTATION, MachinesTest
+
+sys.path.append(str(harness.SOURCE / "tests/migration"))
+
+from lock_holders import LockHolders  # noqa: E402
+
+DEBIAN_ZOO_CFG = "/etc/zookeeper/conf/zoo.cfg"
+NODE_CONF = "/etc/troupe/node.conf"
+SESSION_TIMEOUT_S = 60
+
+
+class InPlaceTest(MachinesTest):
+    zoo_cfg = DEBIAN_ZOO_CFG
+
+    def lines_of(self, heading, page="from-zookeeper.md"):
+        """The first line of each block of commands."""
+        text = Runbook(page, heading, None, {}).text.replace("super:PASSWORD", zoo_servers.SUPERUSER).replace(DEBIAN_ZOO_CFG, self.zoo_cfg)
+        return re.findall(r"(?m)^```(?:sh|console)\n(?:\$ )?(.*)$", text)
+
+    def hold_locks(self, connect, **options):
+        self.holders = LockHolders(self, connect, SESSION_TIMEOUT_S, **options)
+        self.owners = self.holders.owners()
+
+    def assert_locks_kept(self):
+        self.assertEqual(self.holders.owners(), self.owners)
+
+    def assert_serving(self, product):
+        """All machines run `product`, which is "troupe" or "zookeeper", and the clients have kept their locks."""
+        self.machines.wait_for_all()
+        for node in self.machines.nodes:
+            version = harness.four_letter_word(self.machines.address(node), "srvr").partition("\n")[0]
+            self.assertEqual("-troupe" in version, product == "troupe", version)
+            self.assertEqual(self.sh(node, "pgrep --count java || true").strip(), "0" if product == "troupe" else "1")
+        self.assert_locks_kept()
+
+    def migrate_in(self, line):
+        for node in self.machines.nodes:
+            self.sh(node, line)
+            self.assert_locks_kept()
+            if node == 1:
+                self.machines.wait_for_output(1, "troupe status", "missing: nodes 2 and 3")
+        self.assert_serving("troupe")
+
+    def cancel(self, node):
+        self.sh(node, *self.lines_of("Cancel"))
+        self.assert_serving("zookeeper")
+
+    def migrate_back(self):
+        export, swap = self.lines_of("In place")
+        for output in self.machines.sh_everywhere(export).values():
+            self.assertIn(swap, output)
+        self.machines.sh_everywhere(swap)
+        self.assert_serving("zookeeper")
+
+    def reboot(self, product):
+        for node in self.machines.nodes:
+            self.machines.reboot(node)
+            self.machines.wait_for_all()
+        self.assert_serving(product)
+
+    def set_keys(self, node, settings):
+        """Edits node.conf as an operator does. The value None deletes a key."""
+        text = self.sh(node, f"cat {NODE_CONF}")
+        for key, value in settings.items():
+            text = re.sub(rf"(?m)^{key} *=.*\n", "", text)
+            if value is not None:
+                text = text.replace("[troupe]\n", f"[troupe]\n{key} = {value}\n")
+        self.machines.write(node, NODE_CONF, text)
+
+    def restart_nodes(self, settings=None):
+        restart = self.lines_of("Nodes without troupe init", "production.md")[-1]
+        for node in self.machines.nodes:
+            self.set_keys(node, settings or {})
+            self.machines.wait_for(lambda: self.machines.run(node, restart.replace("=ID", f"={node}")).returncode == 0,
+                                   f"node {node} is safe to stop, and restarts")
+            self.machines.wait_for_all()
+        self.assert_locks_kept()
+
+    def follow_checklist(self):
+        create_secret, install_secret, _ = self.lines_of("Nodes without troupe init", "production.md")
+        self.sh(WORKSTATION, create_secret)
+        for node, host in self.machines.hosts.items():
+            self.sh(WORKSTATION, f"ssh {host} 'cat > peer-secret' < peer-secret")
+            self.sh(node, install_secret)
+        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), "memory": "512MiB"})
+        self.restart_nodes({"peer-secret-required": None})
+        self.assert_checklist_holds()
+        drill, = self.lines_of("Restore drills", "backup.md")
+        self.assertIn("This is a drill", self.sh(1, drill.replace("/var/lib/troupe", "/var/lib/drill")))
+
+    def assert_checklist_holds(self):
+        for node, host in self.machines.hosts.items():
+            self.machines.wait_for_output(node, "troupe status --strict && echo passed", r"(?s)backups: the newest.*\npassed\n")
+            self.assertIn("znode_count", self.sh(node % 3 + 1, f"curl --silent --fail http://{host}:7000/metrics"))
+            self.assertIn("auto-bootstrap = false", self.sh(node, f"troupe node --config-file={NODE_CONF} --print-config"))
