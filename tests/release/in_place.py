@@ -79,8 +79,7 @@ class InPlaceTest(MachinesTest):
         restart = self.lines_of("Nodes without troupe init", "production.md")[-1]
         for node in self.machines.nodes:
             self.set_keys(node, settings or {})
-            self.machines.wait_for(lambda: self.machines.run(node, restart.replace("=ID", f"={node}")).returncode == 0,
-                                   f"node {node} is safe to stop, and restarts")
+            self.sh(node, restart.replace("=ID", f"={node}"))
             self.machines.wait_for_all()
         self.assert_locks_kept()
 
@@ -90,7 +89,7 @@ class InPlaceTest(MachinesTest):
         for node, host in self.machines.hosts.items():
             self.sh(WORKSTATION, f"ssh {host} 'cat > peer-secret' < peer-secret")
             self.sh(node, install_secret)
-        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), "memory": "512MiB"})
+        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), "memory": '"512MiB"'})
         self.restart_nodes({"peer-secret-required": None})
         self.assert_checklist_holds()
         drill, = self.lines_of("Restore drills", "backup.md")

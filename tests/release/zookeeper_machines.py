@@ -69,6 +69,7 @@ def install_debian(machines, nodes=None, lines=""):
         machines.sh(node, "dpkg --unpack /packages/zookeeper*.deb && dpkg --configure zookeeper")
         machines.write(node, "/etc/zookeeper/conf/zoo.cfg", zoo_cfg(machines, nodes, f"dataDir=/var/lib/zookeeper\nclientPort=2181\n{lines}"))
         machines.write(node, "/etc/zookeeper/conf/myid", f"{node}\n")
+        machines.sh(node, "chown -R zookeeper /etc/zookeeper/conf/")  # With reconfig, ZooKeeper rewrites its configuration.
         machines.sh(node, f"""echo 'JAVA_OPTS="{JAVA_FLAGS}"' >> /etc/zookeeper/conf/environment && dpkg --configure zookeeperd""")
     machines.wait_for_all(nodes)
 
