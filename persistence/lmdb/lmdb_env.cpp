@@ -97,6 +97,7 @@ void lmdb_env::open() {
   const bool only_read = access_ != access::read_write;
   auto fresh = !only_read && !std::filesystem::exists(file_, ignored);
   if (!only_read) allocate_lock_file(directory_ / "lock.mdb");
+  if (fresh) limit_preallocation(open_file(file_, O_RDWR | O_CREAT).get());
   if (auto rc = mdb_env_create(&env_)) env_ = nullptr, fail("set up", rc);
   try {
     mdb_env_set_mapsize(env_, map_size_);

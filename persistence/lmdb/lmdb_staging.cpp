@@ -5,6 +5,7 @@
 
 #include <cerrno>
 
+#include "persistence/store/disk_space.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/medium.hpp"
 #include "persistence/store/new_file.hpp"
@@ -30,6 +31,7 @@ void copy_in_steps(const lmdb_env& from, const std::filesystem::path& to, const 
   const auto source = open_file(from.file(), O_RDONLY);
   const auto size = from.file_bytes();
   new_file copy(to);
+  limit_preallocation(copy.descriptor());
   for (std::size_t offset = 0; offset < size; offset += new_file::large_flushes) {
     copy.write(read_at(source, from.file(), new_file::large_flushes, offset));
     of_bytes(copy.size(), size);
