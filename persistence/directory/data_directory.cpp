@@ -7,7 +7,8 @@
 
 #include <cerrno>
 
-#include "persistence/store/disk_space.hpp"
+#include "cluster/health/disk_budget.hpp"
+#include "persistence/store/ballast.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::persistence {
@@ -108,21 +109,8 @@ std::string check_free_space(const std::filesystem::path& directory, std::uint64
   auto text = directory.string() + ": only " + std::to_string(have >> 20) +
               " MiB are free on its disk, but min-free-space is " + std::to_string(min_free >> 20) + " MiB; ";
   if (!has_data) throw storage_error(text + advice(ENOSPC));
-  return text +
-         "the node starts and trims its transaction log; if that is not enough, free some space (removing the file "
-         "`ballast` " +
-         "of the data directory frees 64 MiB)";
-}
-
-void create_ballast(const std::filesystem::path& directory, std::uint64_t min_free) {
-  constexpr auto ballast_bytes = health::disk_budget::ballast_bytes;
-  auto file = directory / "ballast";
-  struct stat st;
-  if (::stat(file.c_str(), &st) == 0 && static_cast<std::uint64_t>(st.st_size) >= ballast_bytes) return;
-  if (!health::disk_budget(min_free).has_room_for_ballast(measure_volume(directory).free_bytes)) return;
-  auto fd = open_file(file, O_RDWR | O_CREAT);
-  // A file system without fallocate (EOPNOTSUPP) goes without: zeros may be stored as nothing there.
-  if (::fallocate(fd.get(), 0, 0, static_cast<off_t>(ballast_bytes)) != 0) ::unlink(file.c_str());
+  return text + "the node starts and trims its transaction log; if that is not enough, free some space" +
+         ballast_hint(directory);
 }
 
 }  // namespace troupe::persistence

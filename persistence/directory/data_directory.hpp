@@ -26,9 +26,6 @@ std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory);
 std::string check_free_space(const std::filesystem::path& directory, std::uint64_t have, std::uint64_t min_free,
                              bool has_data);
 
-/// Makes DIR/ballast unless the disk is too small for that. An operator removes it to repair a node whose disk is full.
-void create_ballast(const std::filesystem::path& directory, std::uint64_t min_free);
-
 /// A warning if the directory is on another machine's disk; else empty. LMDB maps its files and locks them, which network file
 /// systems do only in part.
 std::string warn_of_network(const std::filesystem::path& directory);

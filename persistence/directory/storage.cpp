@@ -18,6 +18,7 @@
 #include "persistence/log/journaled_log.hpp"
 #include "persistence/log/log_replay.hpp"
 #include "persistence/repair/healing.hpp"
+#include "persistence/store/ballast.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::persistence {

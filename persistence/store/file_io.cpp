@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "persistence/store/ballast.hpp"
+
 namespace troupe::persistence {
 
 namespace {
@@ -21,8 +23,7 @@ std::string hint_of_ballast(const std::filesystem::path& file) {
   for (const auto& directory : {file.parent_path(), file.parent_path().parent_path()}) {
     struct stat ballast {};
     if (directory.empty() || ::stat((directory / "ballast").c_str(), &ballast) != 0) continue;
-    if (!knows_disk || ballast.st_dev == folder.st_dev)
-      return " (removing " + (directory / "ballast").string() + " frees 64 MiB)";
+    if (!knows_disk || ballast.st_dev == folder.st_dev) return ballast_hint(directory);
   }
   return {};
 }

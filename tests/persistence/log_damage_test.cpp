@@ -239,12 +239,12 @@ TEST_CASE("a log stops for good at the first failed sync or write, whichever it 
 
 TEST_CASE("a full disk stops the log with advice, and room lets it go on after a restart") {
   scratch dir;
-  if (::mount("tmpfs", dir.path.c_str(), "tmpfs", 0, "size=2m") != 0) {
+  if (::mount("tmpfs", dir.path.c_str(), "tmpfs", 0, "size=18m") != 0) {
     MESSAGE("SKIPPED: no right to mount a small file system");
     return;
   }
   CHECK_FALSE(has(advice(ENOSPC, dir.path / "data.mdb"), "ballast"));
-  open_file(dir.path / "ballast", O_RDWR | O_CREAT);
+  REQUIRE(::fallocate(open_file(dir.path / "ballast", O_RDWR | O_CREAT).get(), 0, 0, 16 << 20) == 0);
   zxid_t acknowledged = 0;
   std::string text;
   {
@@ -254,9 +254,9 @@ TEST_CASE("a full disk stops the log with advice, and room lets it go on after a
       for (std::uint32_t i = 1; i < 1000; ++i) write(log, {records(1, i, i, 10000)}), acknowledged = make_zxid(1, i);
     });
   }
-  CHECK(has(text, "ballast"));
+  CHECK(has(text, "ballast frees 16 MiB"));
   CHECK(acknowledged > make_zxid(1, 50));
-  CHECK(::mount("tmpfs", dir.path.c_str(), "tmpfs", MS_REMOUNT, "size=8m") == 0);
+  std::filesystem::remove(dir.path / "ballast");
   {
     lmdb_log log(small_log(dir.path));
     CHECK(log.state().last == acknowledged);

@@ -187,7 +187,7 @@ TEST_CASE(
   auto st = open_storage(s);
   CHECK(st.log->state().last == make_zxid(1, 3));
   CHECK(has(st.warning, "min-free-space is 1099511627776 MiB"));
-  CHECK(has(st.warning, "`ballast`"));
+  CHECK_FALSE(has(st.warning, "ballast"));  // There is none.
   CHECK(has(st.warning, s.directory.string()));
 }
 
