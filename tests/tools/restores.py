@@ -504,6 +504,14 @@ class NewEnsemble(OneNode):
             self.assertEqual(first, beside)
             self.assertNotEqual(first, other)
 
+    def test_without_a_readable_log_a_recovery_names_the_end_of_the_checkpoint(self):
+        self.stop()
+        self.output_of("recover", f"--data={self.data}", "--in-place")  # Its checkpoint has the whole tree.
+        (self.data / "log/data.mdb").write_bytes(b"x" * 8192)
+        plan = self.output_of("recover", f"--data={self.data}", "--in-place", "--dry-run")
+        checkpoint = re.search(r"checkpoint as of (0x[1-9a-f]\w*)", plan)[1]
+        self.assertIn(f"The newest history is that of {self.data}, up to {checkpoint}.", plan)
+
     def test_a_recovery_stops_at_an_unreadable_repository(self):
         key = self.write("a" * 64, "key")
         self.output_of("backup", "now", f"--data={self.data}", f"--to={self.store}", f"--key-file={key}")

@@ -48,7 +48,9 @@ void print(const survivor& s) {
 
 void print_loss(const backup::surviving_data& data) {
   const auto& best = data.newest;
-  std::cout << "The newest history is that of " << best.directory.string() << ", up to " << zxid_text(best.last)
+  // If no log is readable, the history ends at a checkpoint.
+  const auto last = std::max(best.last, data.zxid);
+  std::cout << "The newest history is that of " << best.directory.string() << ", up to " << zxid_text(last)
             << ".\nAny later writes that only the other nodes acknowledged are lost.\n";
   for (const auto& s : data.superseded)
     std::cout << s.directory.string() << " goes up to " << zxid_text(s.last)
