@@ -161,6 +161,13 @@ class lane_host final : public backup::task_host, backup::throttle {
                       reusable_in_checkpoint());
   }
 
+  bool is_disk_full() override try {
+    const auto volume = persistence::measure_volume(options_.data);
+    return volume.free_bytes < health::disk_budget::mib || volume.free_inodes == 0;
+  } catch (const persistence::storage_error&) {
+    return false;  // The task's own error is reported instead.
+  }
+
   /// The node counts these free pages too. This is an estimate, because another thread may have that LMDB file open: a row takes up to
   /// twice its size.
   std::uint64_t reusable_in_checkpoint() const {

@@ -38,9 +38,8 @@ node_id backup_node(const ensemble_view& view, const backup::status& state) {
 
 remedy remedy_for(backup::problem_kind cause, node_id id, const node_commands& node) {
   if (cause == backup::problem_kind::disk_space)
-    return {"Free some space on the data disk of " + node_text(id) +
-                ", where backup files are prepared. This lists their sizes.",
-            node.for_node("backup list"),
+    return {"Free some space on the data disk of " + node_text(id) + ", where backup files are prepared.",
+            node.on_node("df -h " + node.data_dir()),
             {action::free_disk_space, {id}}};
   if (cause == backup::problem_kind::foreign_repository)
     return {"Give each ensemble its own repository. This lists the backups that are there.",
@@ -133,7 +132,7 @@ std::optional<finding> backup_failure(const ensemble_view& view, const backup::s
   const auto& archive = state.archive;
   const std::string attention = "backups need attention: ";
   finding found{"backup-failing", severity::warning};
-  if (archive.unavailable) {
+  if (archive.unavailable && archive.cause != backup::problem_kind::disk_space) {
     found.level = severity::critical;
     found.summary = attention + "the repository is missing, unreadable, or belongs to another ensemble";
     if (archive.cause == backup::problem_kind::foreign_repository) {
@@ -187,8 +186,9 @@ finding late_backups(const backup::status& state, node_id id, const node_command
   const auto lag = duration_text(state.lag_ms);
   const bool is_first = state.archive.base_name.empty();
   finding found{is_first ? "backup-absent" : "backup-late", severity::warning};
-  found.summary = is_first ? "backups are late: there is none yet, " + lag + " after the first transaction"
-                           : "backups are late: the transactions of the last " + lag + " are not in the repository";
+  found.summary = is_first
+                      ? "backups are late: this ensemble has taken none yet, " + lag + " after the first transaction"
+                      : "backups are late: the transactions of the last " + lag + " are not in the repository";
   if (state.worker == 0) found.summary += ", and no node takes backups";
   if (is_first && state.archive.busy) found.summary += "; the first base backup is in progress";
   found.remedies.push_back(remedy_for(state.archive.cause, id, node));

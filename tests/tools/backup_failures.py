@@ -180,6 +180,17 @@ class DamagedRepository(ScheduledBackups):
         self.assertFalse((self.dir / "ran").exists())
         self.assertTrue(all((self.repository / name).exists() for name in foreign))
 
+    def test_after_a_total_loss_the_status_does_not_deny_the_backups(self):
+        self.start()
+        self.archive(self.client())
+        self.ensemble.down()
+        shutil.rmtree(self.ensemble.data(1))
+        self.ensemble.mark_new(1)
+        self.restart()
+        place = f"--dir={self.ensemble.directory}"
+        wait_for_finding(place, "backup-failing")
+        self.assertIn("backups: the repository has those of another ensemble, or of this one before", self.ensemble.tool("status", place))
+
     def test_a_missing_mount_is_not_taken_for_a_new_repository(self):
         self.start()
         self.archive(self.client())

@@ -114,6 +114,8 @@ std::vector<std::string> archive_ledger::on_listed(const listing_check::result& 
                      persistence::zxid_text(state_.archived));
   if (const auto hole = newest_base() != nullptr ? open_gap_in(listing_) : std::nullopt) {
     now_.base_wanted = true;
+    // A node with a low disk trims transactions that are not archived yet. Such a gap is not a fault of the backup.
+    if (losses.empty() && now_.failed_trials == 0) return {};
     if (now_.failed_trials == 0) note_failed_test(false);
     losses.push_back("the backup " + state_.base_name + " has failed its restore test: " + hole->text() +
                      "; taking a new base backup");

@@ -19,6 +19,8 @@ class task_host {
   virtual store& repository() = 0;
   /// How much of the node's disk temporary files may take.
   virtual std::uint64_t spare_disk_bytes() = 0;
+  /// Not even small temporary files fit on the node's disk.
+  virtual bool is_disk_full() { return false; }
   /// Throws memory_shortage unless a second tree fits beside the node.
   virtual void require_memory_for_tree() = 0;
   /// Random, and not 0. Also serves as the token of a lease.
@@ -55,6 +57,7 @@ class task {
     } catch (const std::exception& e) {
       failure_ = {problem_kind::other, e.what()};
     }
+    blame_full_disk(host);
     return true;
   }
 
@@ -76,6 +79,15 @@ class task {
 
  private:
   virtual bool step(task_host&) = 0;
+
+  /// Every access to the repository may need a temporary file, so a full disk looks like a repository that fails.
+  void blame_full_disk(task_host& host) {
+    if (!failure_) return;
+    const bool may_be_disk = failure_->kind == problem_kind::other || failure_->kind == problem_kind::repository_access;
+    if (!may_be_disk || !host.is_disk_full()) return;
+    log(severity::info, failure_->text);  // It may quote the operator's commands, so the status must not have it.
+    failure_ = {problem_kind::disk_space, "the disk of the data directory is full; free some space"};
+  }
 
   std::optional<task_failure> failure_;
   bool needs_admission_ = false;

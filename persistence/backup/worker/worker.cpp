@@ -234,7 +234,9 @@ void worker::on_ended(const listing_check& check) {
   if (result.rival && result.rival->seen_ms != 0) holds_lease_ = false;
   if (check.failure()) {
     holds_lease_ = false;
-    return ledger_.on_unavailable();
+    // A full disk of this node says nothing about the repository.
+    if (check.failure()->kind != problem_kind::disk_space) ledger_.on_unavailable();
+    return;
   }
   if (!admitted_) {
     constexpr std::int64_t check_again_ms = 250;

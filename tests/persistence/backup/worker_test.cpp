@@ -364,6 +364,33 @@ TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of anoth
   CHECK(kept.list().log.size() == 2);
 }
 
+TEST_CASE_FIXTURE(kept_node, "a gap that stays open for lack of disk space is not a failed restore test") {
+  fill_store();
+  driven_worker k(kept, data.path, settings, around);
+  k.work(last());
+  lose_log();
+  now_ms += settings.when.log_every_ms;
+  k.work(last());  // finds the gap
+  // The archive goes on after the gap, while the base backup that would close it fails.
+  const auto after_gap = last();
+  create();
+  std::vector<log_record> records;
+  node_log(data.path).read(after_gap, last(), [&](const log_record& record) {
+    records.push_back(record);
+    return true;
+  });
+  kept.add_log(after_gap, records, node_log(data.path).lineage_at(last()), 0, kept.list().series);
+  const auto spare_bytes = std::exchange(around.spare_disk_bytes, 0);
+  for (int attempt = 0; attempt < 2; ++attempt)
+    CHECK_THROWS_WITH(k.work(last()), doctest::Contains("not enough disk space"));
+  CHECK(k.state().gaps == 1);
+  CHECK(k.state().failed_verifications == 0);
+  CHECK(k.state().cause == problem_kind::disk_space);
+  around.spare_disk_bytes = spare_bytes;
+  k.work(last());
+  CHECK(k.state().archived == last());
+}
+
 TEST_CASE_FIXTURE(kept_node, "a lost log file is reported at the next listing, and a base backup closes the gap") {
   fill_store();
   std::string failure;

@@ -189,6 +189,10 @@ void require_own_repository(backup::environment& env, const std::filesystem::pat
                            ". Nothing was removed; to prune it anyway, give --repository=WHERE and --keep=N");
 }
 
+bool has_only_first_backup(const backup::contents& all) {
+  return all.bases.size() == 1 && all.other_bases.empty() && all.end_of(all.bases.back()) > all.bases.back().last;
+}
+
 int prune(const backup_options& o) {
   const auto& c = o.place.config;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
@@ -199,8 +203,12 @@ int prune(const backup_options& o) {
   auto repository = open_store(o.place, o.dry_run);
   command_environment env(o.place, repository);
   require_own_repository(env, o.place.configured_data());
-  for (const auto& base : backup::prune_repository(env, rule, o.dry_run))
-    std::cout << (o.dry_run ? "would remove " : "removed ") << base.name << "\n";
+  const auto expired = backup::prune_repository(env, rule, o.dry_run);
+  if (expired.empty() && o.keep == 1 && has_only_first_backup(repository.list()))
+    complain(
+        "nothing can be removed, because the only base backup needs the whole log archive. To free that space, run "
+        "`troupe backup now` first, and add --keep-days=0");
+  for (const auto& base : expired) std::cout << (o.dry_run ? "would remove " : "removed ") << base.name << "\n";
   warn_of_retention(o.place);
   return 0;
 }

@@ -119,6 +119,10 @@ std::string standby_text(const status::ensemble_view& view) {
 std::string backups_text(const backup::status& state, std::int64_t now_ms) {
   const auto& archive = state.archive;
   const auto age = [&](std::int64_t at_ms) { return status::duration_text(now_ms - at_ms) + " ago"; };
+  if (archive.base_ms == 0 && archive.cause == backup::problem_kind::foreign_repository)
+    return "\nbackups: the repository has those of another ensemble, or of this one before it lost its data\n";
+  if (archive.base_ms == 0 && (archive.unavailable || archive.checked_ms == 0))
+    return "\nbackups: unknown, because the ensemble has not read the repository yet\n";
   auto text =
       fmt::format("\nbackups: {}, {}\n", archive.base_ms == 0 ? "none yet" : "the newest " + age(archive.base_ms),
                   archive.verified_ms == 0 ? "no restore test yet" : "restore test passed " + age(archive.verified_ms));
