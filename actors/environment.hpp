@@ -9,6 +9,11 @@
 
 #include "cluster/health/disk_budget.hpp"
 #include "cluster/members/history_identity.hpp"
+#include "cluster/status/disk_usage.hpp"
+
+namespace troupe::status {
+struct ensemble_status;
+}
 
 namespace troupe::actors {
 
@@ -20,6 +25,12 @@ class environment {
   std::int64_t monotonic_ms() const { return monotonic_us() / 1000; }
   virtual std::int64_t wall_ms() const = 0;  ///< since 1970: ctime and mtime
   virtual health::volumes volumes() const = 0;
+  /// Does not wait for the disk, so the first calls return nothing. `repository` is the directory of the backups, or empty.
+  virtual std::optional<status::disk_usage> disk_usage(health::disk_place, const std::string& /*repository*/) const {
+    return std::nullopt;
+  }
+  /// Keeps the status in memory, for commands on this machine.
+  virtual void offer_status(const status::ensemble_status&) const {}
   virtual std::uint64_t random_number() const {
     std::random_device source;
     return std::uniform_int_distribution<std::uint64_t>{}(source);

@@ -75,6 +75,16 @@ struct ExtensionReport {
   state @2 :UInt8;
 }
 
+struct DiskUsage {
+  checkpointBytes @0 :UInt64;
+  logBytes @1 :UInt64;
+  setAsideBytes @2 :UInt64;
+  repositoryBytes @3 :UInt64;
+  repository @4 :Text;
+  otherBytes @5 :UInt64;
+  ballastBytes @6 :UInt64;
+}
+
 struct NodeReport {
   id @0 :UInt8;
   release @1 :Text;
@@ -152,6 +162,7 @@ struct NodeReport {
   rivals @70 :List(UInt8);
   certificateWarningFromS @71 :Int64;  # 0: unknown
   warnedCertificateExpiresS @72 :Int64;
+  lowDisk @73 :DiskUsage;  # absent: the disk has room, or was not measured
 }
 
 struct StatusMember {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/node/container.hpp"
+#include "actors/node/disk_usage_meter.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
@@ -132,6 +133,8 @@ void status_actor::on_replication_state(msg::replication_state& now) {
   status::local_state local{std::move(now.report), std::move(now.members), {}};
   add_identity(local.own);
   add_statistics(local.own);
+  if (const auto& health = local.own.health; health.disk_space != health::state::ok)
+    local.own.low_disk = env_.disk_usage(health.shortage.place, repository_directory_of(config_));
   compare_file(local);
   add_links(local, now.connected);
   const auto lag_ms = standby_lag_.measure_ms(local.own.last_logged, env_.monotonic_ms());
@@ -294,6 +297,7 @@ void status_actor::publish() {
   auto effects = tracker_.update(*local_, env_.monotonic_ms(), wall_ms);
   for (const auto& notice : effects.log) log_notice(notice, wall_ms);
   if (local_->own.leads()) pass_on_files(effects.status.view);
+  env_.offer_status(effects.status);
   send_to_all(to_.listeners, effects.status);
   stats_.status.set(std::make_shared<const status::ensemble_status>(std::move(effects.status)));
 }

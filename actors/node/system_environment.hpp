@@ -3,8 +3,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <mutex>
 
 #include "actors/environment.hpp"
+#include "actors/node/disk_usage_meter.hpp"
+#include "actors/node/local_status.hpp"
 #include "base/resident_memory.hpp"
 #include "persistence/backup/operations/node_orders.hpp"
 #include "persistence/directory/data_directory.hpp"
@@ -16,7 +19,7 @@ namespace troupe::actors {
 class system_environment final : public environment {
  public:
   explicit system_environment(std::filesystem::path data_dir, persistence::medium& on = persistence::system_medium())
-      : data_dir_(std::move(data_dir)), medium_(on) {}
+      : data_dir_(std::move(data_dir)), medium_(on), usage_meter_(data_dir_) {}
   std::int64_t monotonic_us() const override {
     using namespace std::chrono;
     return duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
@@ -26,6 +29,14 @@ class system_environment final : public environment {
     return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
   }
   health::volumes volumes() const override { return persistence::measure_volumes(data_dir_); }
+  std::optional<status::disk_usage> disk_usage(health::disk_place place, const std::string& repository) const override {
+    const std::lock_guard hold(mutex_);
+    return usage_meter_.get(place, repository);
+  }
+  void offer_status(const status::ensemble_status& now) const override {
+    const std::lock_guard hold(mutex_);
+    status_file_.write(now);
+  }
   std::uint64_t resident_bytes() const override { return resident_memory_bytes(); }
   void release_memory() const override { release_free_memory(); }
   std::optional<std::string> listed_fingerprint() const override { return *files().listed; }
@@ -37,6 +48,9 @@ class system_environment final : public environment {
 
   std::filesystem::path data_dir_;
   persistence::medium& medium_;
+  mutable std::mutex mutex_;
+  mutable disk_usage_meter usage_meter_;
+  mutable local_status_file status_file_;
 };
 
 }  // namespace troupe::actors

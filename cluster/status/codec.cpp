@@ -160,6 +160,21 @@ link_report read(wire::LinkReport::Reader from) {
           read_text(from.getCallsFrom())};
 }
 
+void write(wire::DiskUsage::Builder to, const disk_usage& from) {
+  to.setCheckpointBytes(from.checkpoint_bytes);
+  to.setLogBytes(from.log_bytes);
+  to.setSetAsideBytes(from.set_aside_bytes);
+  to.setRepositoryBytes(from.repository_bytes);
+  to.setRepository(from.repository.c_str());
+  to.setOtherBytes(from.other_bytes);
+  to.setBallastBytes(from.ballast_bytes);
+}
+
+disk_usage read(wire::DiskUsage::Reader from) {
+  return {from.getCheckpointBytes(),       from.getLogBytes(),   from.getSetAsideBytes(), from.getRepositoryBytes(),
+          read_text(from.getRepository()), from.getOtherBytes(), from.getBallastBytes()};
+}
+
 void write_extensions(wire::NodeReport::Builder to, const std::vector<extension_report>& from) {
   auto list = to.initExtensions(std::min(size_of(from), max_extensions));
   for (unsigned i = 0; i < list.size(); ++i) {
@@ -314,6 +329,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setCertificateWarningFromS(from.certificate_warning_from_s);
   to.setWarnedCertificateExpiresS(from.warned_certificate_expires_s);
   if (from.extensions) write_extensions(to, *from.extensions);
+  if (from.low_disk) write(to.initLowDisk(), *from.low_disk);
   if (from.backups) write(to.initBackups(), *from.backups);
 }
 
@@ -347,6 +363,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.certificate_warning_from_s = std::min(read_amount(from.getCertificateWarningFromS()), year_10000_s);
   to.warned_certificate_expires_s = std::min(read_amount(from.getWarnedCertificateExpiresS()), year_10000_s);
   if (from.hasExtensions()) to.extensions = read(from.getExtensions());
+  if (from.hasLowDisk()) to.low_disk = read(from.getLowDisk());
   if (from.hasBackups()) to.backups = read(from.getBackups());
   return to;
 }

@@ -19,6 +19,12 @@ inline bool is_wildcard(const endpoint& address) { return address.host == "0.0.0
 /// Such a node reads its data, and has not opened its ports yet.
 enum class process_state : std::uint8_t { unknown, stopped, hangs, answers, starting };
 
+/// The volume of a node that does not run, if it is too full for that node. Only `troupe status` on its machine knows this.
+struct full_disk {
+  health::node_health health{};  ///< only the fields about disk space
+  std::optional<disk_usage> usage{};
+};
+
 struct node_entry {
   node_id id = 0;
   bool connected = false;               ///< to the viewing node, which is connected to itself
@@ -31,6 +37,7 @@ struct node_entry {
   std::int64_t report_age_ms = 0;
   std::optional<deployment> deployed{};  ///< from its last report, however old
   process_state process = process_state::unknown;
+  std::optional<full_disk> disk{};
 };
 
 struct ensemble_view {

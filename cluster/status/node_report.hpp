@@ -10,6 +10,7 @@
 #include "cluster/health/member_memory.hpp"
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
+#include "cluster/status/disk_usage.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "schema/epoch_chain.hpp"
 #include "schema/levels.hpp"
@@ -160,6 +161,7 @@ struct node_report {
   traffic_totals totals{};
   traffic_rates rates{};
   health::node_health health{};
+  std::optional<disk_usage> low_disk{};    ///< of the volume in `health`; nothing: it has room, or was not measured
   std::int64_t certificate_expires_s = 0;  ///< the earliest of its certificates, since 1970; 0: it has none
   /// When the first warning about an expiry begins, which depends on the certificate's lifetime. Releases up to 0.8 send 0.
   std::int64_t certificate_warning_from_s = 0;

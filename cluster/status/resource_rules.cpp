@@ -1,4 +1,4 @@
-/// Findings about the disk and the certificates of each node.
+/// Findings about the speed of the disk, the checkpoint and the certificates of each node.
 
 #include <optional>
 
@@ -22,50 +22,6 @@ std::optional<std::int64_t> certificate_left_ms(const node_report& report, std::
   if (first_left_ms <= 0 || (!knows_warning && first_left_ms < certificate_warning_ms)) return first_left_ms;
   if (!knows_warning || now_ms < report.certificate_warning_from_s * 1000) return std::nullopt;
   return report.warned_certificate_expires_s * 1000 - now_ms;
-}
-
-std::string shortage_text(const node_report& report) {
-  using kind = health::disk_shortage::kind;
-  const auto free = size_text(report.health.disk_free_bytes) + " are free";
-  if (report.health.disk_space == health::state::critical)
-    return "is nearly full: " + free + ". Writes are refused when the quorum needs this node";
-  switch (report.health.shortage.cause) {
-    case kind::no_room_for_copy:
-      return "has no room for a copy of the tree, which a snapshot from the leader needs: " + free;
-    case kind::checkpoint_waits:
-      return "has no room for the next checkpoint, so the transaction log grows: " + free;
-    case kind::inodes:
-      return "has run out of inodes, so the node would not start again";
-    case kind::reserve:
-      break;
-  }
-  return "is filling up: " + free;
-}
-
-finding low_disk(const node_report& report, const node_commands& node) {
-  const auto& shortage = report.health.shortage;
-  const bool is_of_log = shortage.place == health::disk_place::log;
-  const bool is_of_checkpoint = shortage.place == health::disk_place::checkpoint;
-  const std::string disk = is_of_log ? "transaction log disk" : is_of_checkpoint ? "checkpoint disk" : "disk";
-  const auto folder = node.data_dir() + (is_of_log ? "/log" : is_of_checkpoint ? "/state" : "");
-  finding found{"disk-low", severity_of(report.health.disk_space), report.id,
-                "the " + disk + " of " + node_text(report.id) + " " + shortage_text(report)};
-  if (shortage.cause == health::disk_shortage::kind::inodes) {
-    found.remedies.push_back({"Delete other files on the disk, or enlarge it.",
-                              node.on_node("df -i " + folder),
-                              {action::free_disk_space, {report.id}}});
-    return found;
-  }
-  std::string advice = "Enlarge the disk, or delete other files and snapshots of the file system on it.";
-  if (!is_of_log) {
-    if (shortage.volume_bytes != 0) advice += " This tree needs a volume of " + size_text(shortage.volume_bytes) + ".";
-    advice += " If the tree has filled the disk, delete znodes.";
-  }
-  advice += " In the data directory, only `ballast`, `damaged` and `before-*` may be deleted.";
-  found.remedies.push_back({advice,
-                            node.on_node("df -h " + folder + " && du -sh " + folder + "/*"),
-                            {action::free_disk_space, {report.id}}});
-  return found;
 }
 
 finding slow_disk(const ensemble_view& view, const node_report& report) {
@@ -143,10 +99,10 @@ remedy repair_checkpoint_volume(const ensemble_view& view, node_id id) {
 
 void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
   for (const auto& entry : view.nodes) {
+    if (auto found = low_disk(view, entry)) out.push_back(std::move(*found));
     if (!entry.report) continue;
     const auto& report = *entry.report;
     const node_commands node(view, entry.id);
-    if (report.health.disk_space != health::state::ok) out.push_back(low_disk(report, node));
     if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(view, report));
     if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(view, report));
     if (!report.checkpoint_stalled && report.checkpoint_percent != 0) out.push_back(running_checkpoint(report));

@@ -38,6 +38,10 @@ void add_start_remedies(const ensemble_view&, const std::vector<node_id>&, std::
 /// For the connections that pairs_text names.
 remedy repair_network(const ensemble_view&, const std::vector<node_id>& nodes, link_state best, link_state worst);
 remedy raise_memory(const ensemble_view&, node_id);
+std::optional<finding> low_disk(const ensemble_view&, const node_entry&);
+/// The node does not run, and `troupe status` has found its disk full.
+bool is_stopped_on_full_disk(const ensemble_view&, node_id);
+remedy make_room_and_start(const ensemble_view&, node_id);
 remedy repair_slow_disk(const ensemble_view&, node_id);
 remedy repair_checkpoint_volume(const ensemble_view&, node_id);
 

@@ -46,6 +46,7 @@ void add_answer(ensemble_view& view, const node_answer& answer) {
     if (answer.summary->known_level != 0) entry.known_level = answer.summary->known_level;
   }
   if (!entry.deployed) entry.deployed = answer.deployed;
+  if (answer.is_silent()) entry.disk = answer.disk;
 }
 
 /// Its peers notice the loss of a node only after a timeout, so what they report about it is out of date.

@@ -14,6 +14,7 @@ struct node_answer {
   endpoint client_address{};                ///< port 0: the view knows it better
   std::optional<deployment> deployed{};     ///< from its configuration on this machine
   bool is_zookeeper = false;                ///< ZooKeeper serves at the node's client port
+  std::optional<full_disk> disk{};
 
   bool is_silent() const { return !status && !summary; }
 };

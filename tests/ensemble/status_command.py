@@ -6,6 +6,7 @@ import subprocess
 
 import findings
 import harness
+from status_reads import wait_for_finding
 from waiting import wait_for_equal
 
 
@@ -47,6 +48,23 @@ class Command(findings.FindingTest):
         code, _, err = harness.run("status", "--server=" + e.connect)
         self.assertEqual(code, 0)
         self.assertIn("lacks diag", err)
+
+    def test_without_diag_and_http_strict_sees_the_findings_on_the_machine_and_fails_elsewhere(self):
+        """These are the defaults of Kafka's zookeeper.properties."""
+        e = self.start(1, four_letter_words='["srvr"]', http_port=0)
+        config = "--config-file=" + e.path(1, "node.conf")
+        wait_for_equal(lambda: harness.run("status", "--strict", config)[::2], (0, ""))
+        code, _, err = harness.run("status", "--strict", "--server=" + e.connect)
+        self.assertEqual(code, 1)
+        self.assertIn("the findings are unknown", err)
+
+        e.down()
+        e.configure(1, {"backup": '{to = "%s/absent"}' % e.directory})
+        e.up()
+        wait_for_finding(config, "backup-failing")
+        code, out, _ = harness.run("status", "--strict", config)
+        self.assertEqual(code, 1)
+        self.assertIn("backups: unknown", out)
 
     def test_status_and_why_follow_the_options_of_the_service(self):
         e = self.start(1)

@@ -57,6 +57,7 @@ class Runbooks(ScheduledBackups):
         self.archive(client)
         harness.close_client(client)
         self.assert_every_node_has(b"good")
+        self.follow("Size of the repository")
 
         elsewhere = {"A node is down", "A disk is full", "No quorum", "Restore the ensemble", "Restore into a directory",
                      "In containers"}

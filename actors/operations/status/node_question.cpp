@@ -49,7 +49,7 @@ void add_summary(node_access& access, const named_node& node, status::node_repor
 
 status::node_answer ask_node(node_access& access, const named_node& node) {
   using enum status::process_state;
-  status::node_answer answer{.id = node.id, .deployed = node.deployed};
+  status::node_answer answer{.id = node.id, .deployed = node.deployed, .disk = node.disk};
   const bool is_stopped = node.pid == 0U;
   const bool port_answers = !is_stopped && node.port.port != 0 && access.ask(node.port, "ruok");
   if (!port_answers && !node.start_progress.empty()) {
@@ -70,6 +70,9 @@ status::node_answer ask_node(node_access& access, const named_node& node) {
   if (port_answers && may_know_diag(metrics)) answer.status = decode_fetched(access.ask(node.port, "diag"));
   // Its `four-letter-words` may lack `diag`, or its only client port may need a certificate.
   if (!answer.status && node.http.where.port != 0) answer.status = decode_fetched(access.get_status(node.http));
+  // A node that hangs would leave its last status there, so its port must answer.
+  if (!answer.status && port_answers && node.read_local_status)
+    answer.status = decode_fetched(node.read_local_status());
   // Another node may have taken the port.
   if (answer.status && node.pid && answer.status->view.report_of(answer.status->view.self)->deployed.pid != node.pid)
     answer.status.reset();

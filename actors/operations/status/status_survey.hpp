@@ -20,6 +20,9 @@ struct named_node {
   std::optional<std::uint32_t> pid{};            ///< known only in a directory of `troupe up`; 0: the node does not run
   std::string start_progress{};                  ///< empty unless it is on this machine and still reads its data
   bool is_migrating = false;  ///< its data on this machine comes from `troupe migrate in`, and a voter has not joined
+  std::optional<status::full_disk> disk{};
+  /// Returns the same text as `diag`, without asking a port. Empty unless the node runs on this machine.
+  std::function<std::optional<std::string>()> read_local_status{};
 };
 
 struct named_ensemble {

@@ -644,6 +644,50 @@ TEST_CASE("disks, memory and certificates are reported for their node, the grave
   CHECK(s.first().id == "certificate-expiring");
 }
 
+TEST_CASE("a low disk gets the remedies for what takes its space, also from the report of a peer") {
+  scene s;
+  s.report(2).health.disk_space = health::state::critical;
+  const auto remedies_for = [&](const disk_usage& usage) {
+    s.report(2).low_disk = usage;
+    s.report(2) = decode_report(encode(s.report(2)));
+    CHECK_FALSE(s.first().remedies.at(0).loses_data);
+    std::string text;
+    for (const auto& one : s.first().remedies) text += one.text + " " + one.command + "\n";
+    return text;
+  };
+  const auto has = [](const std::string& text, const char* part) { return text.find(part) != std::string::npos; };
+
+  auto text = remedies_for({.checkpoint_bytes = 20 * mib, .repository_bytes = 208 * mib, .repository = "/backups"});
+  CHECK(s.says("In use: the backup repository /backups 208 MiB, the tree 20 MiB"));
+  CHECK(text.starts_with("Move the backup repository /backups"));
+  CHECK(text.find("backup now") < text.find("backup prune"));
+  CHECK_FALSE(has(text, "znodes"));
+  CHECK_FALSE(has(text, "ballast"));
+
+  text = remedies_for({.checkpoint_bytes = 208 * mib, .repository_bytes = 20 * mib, .ballast_bytes = 64 * mib});
+  CHECK(has(text, "delete znodes"));
+  CHECK(has(text, "rm /var/lib/troupe/ballast"));
+  CHECK_FALSE(has(text, "prune"));
+
+  text = remedies_for({.checkpoint_bytes = 20 * mib, .other_bytes = 9000 * mib});
+  CHECK(text.starts_with("Delete other files"));
+  CHECK_FALSE(has(text, "znodes"));
+  CHECK(has(remedies_for({.set_aside_bytes = 900 * mib, .other_bytes = 9000 * mib}), "/var/lib/troupe/damaged"));
+}
+
+TEST_CASE("a node that has exited on a full disk needs room, and not a check of the network") {
+  scene s;
+  s.stop(2);
+  s.view.find(2)->cause = connection_cause::other;
+  s.view.find(2)->disk = full_disk{{.disk_space = health::state::critical}};
+  CHECK(s.ids() == names{"disk-low", "node-down", "no-fault-tolerance"});
+  CHECK(s.says("0 MiB are free, and the node does not run"));
+  for (const auto& found : diagnose(s.view)) {
+    CHECK(found.remedies.size() == 1);
+    CHECK(found.remedies.at(0).step == remedy_step{action::free_disk_space, {2}});
+  }
+}
+
 TEST_CASE("a certificate draws a warning from the time that its node reports, and is critical once it has expired") {
   scene s;
   auto& report = s.report(1);

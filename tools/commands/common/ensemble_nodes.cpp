@@ -6,13 +6,18 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/node/container.hpp"
+#include "actors/node/disk_usage_meter.hpp"
+#include "actors/node/local_status.hpp"
 #include "actors/node/start_record.hpp"
 #include "base/text.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "persistence/directory/directory_state.hpp"
+#include "persistence/directory/pause.hpp"
 #include "persistence/directory/start_progress.hpp"
+#include "persistence/store/disk_space.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/node/process.hpp"
 
 namespace troupe::tools {
 
@@ -45,6 +50,28 @@ bool awaits_migrated_voters(const node_config& config) try {
   return false;  // The data directory belongs to the service's user.
 }
 
+/// A node that has exited on a full disk cannot report that itself.
+std::optional<status::full_disk> full_disk_of_stopped_node(const node_config& config) try {
+  if (persistence::is_used_by_node(config.data_dir)) return std::nullopt;
+  // A node needs some space even if `min-free-space` is 0.
+  const health::disk_budget budget(std::max(config.min_free_bytes, 16 * health::disk_budget::mib));
+  const auto allowance = budget.decide({.on = persistence::measure_volumes(config.data_dir)});
+  if (allowance.level != health::state::critical && allowance.shortage.cause != health::disk_shortage::kind::inodes)
+    return std::nullopt;
+  actors::disk_usage_meter meter(config.data_dir);
+  return status::full_disk{
+      {.disk_space = allowance.level, .disk_free_bytes = allowance.free_bytes, .shortage = allowance.shortage},
+      meter.get(allowance.shortage.place, actors::repository_directory_of(config), std::chrono::seconds(3))};
+} catch (const persistence::storage_error&) {
+  return std::nullopt;  // The data directory does not exist yet, or this user may not reach it.
+}
+
+std::optional<std::string> local_status_of(const std::filesystem::path& data_dir) {
+  // The process id in an unused lock file may be that of another node by now.
+  if (!persistence::is_used_by_node(data_dir)) return std::nullopt;
+  return actors::read_local_status(read_pid(data_dir / "lock"));
+}
+
 operations::named_node describe_node(const node_config& config, const word_port& port,
                                      const ensemble_options& options) {
   auto http = http_port_of(config, options.tls);
@@ -55,7 +82,9 @@ operations::named_node describe_node(const node_config& config, const word_port&
           .client_address = config.clients(),
           .http = http,
           .start_progress = persistence::read_start_progress(config.data_dir),
-          .is_migrating = awaits_migrated_voters(config)};
+          .is_migrating = awaits_migrated_voters(config),
+          .disk = full_disk_of_stopped_node(config),
+          .read_local_status = [data_dir = config.data_dir] { return local_status_of(data_dir); }};
 }
 
 status::deployment deployment_of(const ensemble_node& node) {

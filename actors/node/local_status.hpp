@@ -1,0 +1,29 @@
+#pragma once
+/// The node's status for commands on its machine, which need neither the word `diag` nor an HTTP port for it.
+///
+/// The node keeps the status in a file in memory, so that a full or hanging disk does not matter. Only root and the node's user can
+/// open that file, through /proc. So it discloses nothing that the data directory does not.
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+
+#include "base/unique_fd.hpp"
+#include "cluster/status/ensemble_status.hpp"
+
+namespace troupe::actors {
+
+class local_status_file {
+ public:
+  /// After a failure commands find no status, and report that.
+  void write(const status::ensemble_status&);
+
+ private:
+  unique_fd file_;
+};
+
+/// The same text as the answer to `diag`. Nothing if this user may not read it, or if the process is not a node that offers it.
+std::optional<std::string> read_local_status(pid_t node);
+
+}  // namespace troupe::actors
