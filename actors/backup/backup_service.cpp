@@ -156,9 +156,11 @@ class lane_host final : public backup::task_host, backup::throttle {
 
   std::uint64_t spare_disk_bytes() override {
     if (!reusable_bytes_) reusable_bytes_ = backup::node_log(node_).reusable_bytes();
-    return health::disk_budget(options_.reserve_bytes)
-        .backup_bytes(persistence::measure_volumes(options_.data).data.free_bytes, *reusable_bytes_,
-                      reusable_in_checkpoint());
+    const auto on = persistence::measure_volumes(options_.data);
+    // The free pages of a file count only for its own volume.
+    const auto log_bytes = on.log.id == on.data.id ? *reusable_bytes_ : 0;
+    const auto checkpoint_bytes = on.checkpoint.id == on.data.id ? reusable_in_checkpoint() : 0;
+    return health::disk_budget(options_.reserve_bytes).backup_bytes(on.data.free_bytes, log_bytes, checkpoint_bytes);
   }
 
   bool is_disk_full() override try {
