@@ -33,12 +33,25 @@ std::uint64_t bytes_on_volume(const std::filesystem::path& path, std::uint64_t v
   std::error_code gone;
   return allocated_bytes_of(std::filesystem::canonical(path, gone));
 } catch (const persistence::storage_error&) {
-  return 0;  // It does not exist, or is not mounted.
+  return 0;  // It has just been removed, or is a broken link.
 }
 
 std::uint64_t store_bytes_on_volume(const std::filesystem::path& folder, std::uint64_t volume_id) {
   const auto file = folder / "data.mdb";
   return bytes_on_volume(folder, volume_id) + (is_symlink(file) ? bytes_on_volume(file, volume_id) : 0);
+}
+
+/// A repository has no folders, so any that are in its directory belong to something else.
+std::uint64_t repository_bytes_on_volume(const std::filesystem::path& directory, std::uint64_t volume_id) try {
+  if (persistence::measure_volume(directory).id != volume_id) return 0;
+  std::uint64_t bytes = 0;
+  for (const auto& entry : std::filesystem::directory_iterator(directory)) {
+    std::error_code gone;
+    if (entry.is_regular_file(gone)) bytes += allocated_bytes_of(entry);
+  }
+  return bytes;
+} catch (const std::runtime_error&) {
+  return 0;  // The findings about the backups report a repository that cannot be read.
 }
 
 std::filesystem::path path_of_place(const std::filesystem::path& data_dir, health::disk_place place) {
@@ -61,7 +74,7 @@ std::optional<status::disk_usage> measure_disk_usage(const std::filesystem::path
     if (name.starts_with("damaged") || name.starts_with(persistence::set_aside_prefix)) usage.set_aside_bytes += bytes;
     if (name == "ballast" && bytes != 0) usage.ballast_bytes = persistence::ballast_gain_bytes(data_dir);
   }
-  if (!repository.empty()) usage.repository_bytes = bytes_on_volume(repository, volume_id);
+  if (!repository.empty()) usage.repository_bytes = repository_bytes_on_volume(repository, volume_id);
   if (usage.repository_bytes != 0) usage.repository = repository;
   struct statvfs system {};
   if (::statvfs(measured.c_str(), &system) != 0) return std::nullopt;
