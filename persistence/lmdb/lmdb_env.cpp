@@ -1,9 +1,11 @@
 #include "persistence/lmdb/lmdb_env.hpp"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -57,6 +59,24 @@ void allocate_lock_file(const std::filesystem::path& file) {
   // LMDB reports all other problems, or does without the file.
   if (!descriptor || ::fallocate(descriptor.get(), 0, 0, lock_file_bytes) == 0) return;
   if (errno == ENOSPC || errno == EDQUOT) fail_file(file, "create", errno);
+}
+
+/// A file of release 0.8 or earlier cannot get limit_preallocation, so it returns what XFS has allocated beyond its end. Otherwise
+/// the node would refuse writes on a disk that only looks full. After a failure the disk only looks fuller than it is.
+void release_preallocation(MDB_env* env) {
+  constexpr off_t tolerated_bytes = 2 << 20;
+  mdb_filehandle_t descriptor = -1;
+  struct stat file {};
+  struct statfs system {};
+  if (mdb_env_get_fd(env, &descriptor) != 0 || ::fstat(descriptor, &file) != 0) return;
+  if (file.st_blocks * S_BLKSIZE <= file.st_size + tolerated_bytes) return;
+  if (::fstatfs(descriptor, &system) != 0 || system.f_type != XFS_SUPER_MAGIC) return;
+  // A write transaction keeps all other writers from extending the file between these two calls.
+  MDB_txn* write_lock = nullptr;
+  if (mdb_txn_begin(env, nullptr, 0, &write_lock) != 0) return;
+  [[maybe_unused]] const bool is_released =
+      ::fstat(descriptor, &file) == 0 && ::ftruncate(descriptor, file.st_size) == 0;
+  mdb_txn_abort(write_lock);
 }
 
 }  // namespace
@@ -341,6 +361,7 @@ void lmdb_txn::commit() {
   auto rc = mdb_txn_commit(txn_);
   txn_ = nullptr;
   if (rc) env_.fail("commit", rc);
+  if (!reads_) release_preallocation(env_.env_);
 }
 
 // ---- cursor

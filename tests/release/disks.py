@@ -212,6 +212,21 @@ class FullXfs(VolumeTest):
         self.mount("xfs", 600)
         self.configure(64)
         self.start()
+        self.fill_by_client()
+
+    def test_the_files_of_an_earlier_release_return_what_xfs_has_allocated_ahead(self):
+        self.mount("xfs", 600)
+        self.configure(64)
+        self.start()
+        harness.close_client(self.client)
+        self.node.terminate()
+        self.assertEqual(self.node.wait(), 0)
+        for file in list(self.data.glob("*/data.mdb")):  # A copy has no extent size, like the files of release 0.8.
+            self.sh(f"cp --reflink=never {file} {file}.copy && mv {file}.copy {file}")
+        self.start()
+        self.fill_by_client()
+
+    def fill_by_client(self) -> None:
         written = 0
         while self.try_write():
             written += VALUE_BYTES
@@ -221,7 +236,7 @@ class FullXfs(VolumeTest):
             wait_for_value(lambda: abs(self.reported_free_bytes() - available_bytes(self.volume)), lambda gap: gap < 4 * MIB,
                            "the node reports what df shows", pause_s=0.3)
             for file in self.data.glob("*/data.mdb"):
-                self.assertLess(file.stat().st_blocks * 512 - file.stat().st_size, 4 * MIB, f"XFS has allocated ahead of {file}")
+                wait_until(lambda: file.stat().st_blocks * 512 - file.stat().st_size < 4 * MIB, f"nothing is allocated ahead of {file}")
             for name in self.client.retry(self.client.get_children, "/"):
                 if name.startswith("n-"):
                     self.client.retry(self.client.delete, "/" + name)
