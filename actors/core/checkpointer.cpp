@@ -174,7 +174,8 @@ tree::state_delta checkpointer::take_part() {
 bool checkpointer::make_room_for(const tree::state_delta& part) {
   const auto limit_bytes = settings_.memory_bytes == 0 ? SIZE_MAX : settings_.memory_bytes;
   const auto free_bytes = limit_bytes - std::min<std::size_t>(limit_bytes, env_.resident_bytes());
-  set_lacks_space(!state_->make_room_for(part, free_bytes));
+  const bool may_fit = settings_.disk.has_room_for_any_checkpoint(env_.volumes(), usage_.reusable_bytes);
+  set_lacks_space(!may_fit || !state_->make_room_for(part, free_bytes));
   return !lacks_space_;
 }
 

@@ -298,7 +298,7 @@ bool commit_actor::apply(zab::local_op& op) {
   } else if (auto* end = std::get_if<zab::end_member_change>(&op)) {
     processor_.on_end_of_member_change(end->transaction, effects_);
   } else if (auto* limits = std::get_if<health::write_limits>(&op)) {
-    processor_.on_space(limits->space_low, limits->disk_free_bytes);
+    processor_.on_space(limits->space_low);
     processor_.on_tree_limit(limits->tree_limit_bytes, limits->tree_limit_node, limits->tree_ceiling_bytes);
     checkpoints_.on_followers_delete_limit(limits->delete_bytes);
   } else if (auto* r = std::get_if<zab::role_change>(&op)) {

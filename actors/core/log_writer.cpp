@@ -245,6 +245,7 @@ void log_writer::check_space() {
   stats_.disk_reserve = allowed_.reserve_bytes;
   to_.resources.send(msg::disk_space{allowed_.level, allowed_.free_bytes, allowed_.shortage});
   if ((allowed_.level == health::state::critical) != (before.level == health::state::critical)) log_space(use);
+  if (allowed_.shortage.stops_serving != before.shortage.stops_serving) log_lock_room(use);
   if (allowed_.delete_bytes != before.delete_bytes) to_.commit.send(msg::delete_limit{allowed_.delete_bytes});
   if (allowed_.wants_checkpoint || before.wants_checkpoint)
     to_.commit.send(msg::checkpoint_wanted{allowed_.wants_checkpoint, use.on.checkpoint.free_bytes});
@@ -260,13 +261,23 @@ void log_writer::log_space(const health::disk_use& use) const {
                                 allowed_.free_bytes >> 20, settings_.data_dir, folder, use.log_reusable_bytes >> 20);
   const bool is_low = allowed_.level == health::state::critical;
   if (is_low)
-    spdlog::error(fmt::format(
-        "{}, below min-free-space ({} MiB): the disk is nearly full; free space, or this node stops when a write fails",
-        what, allowed_.reserve_bytes >> 20));
+    spdlog::error(
+        fmt::format("{}, below min-free-space ({} MiB): the disk is nearly full; free space, or this node stops "
+                    "serving when the disk is full",
+                    what, allowed_.reserve_bytes >> 20));
   else
     spdlog::info(fmt::format("{}: the disk has space again", what));
   events_.add(
       fmt::format("reports that {}: {}", what, is_low ? "the disk is nearly full" : "the disk has space again"));
+}
+
+void log_writer::log_lock_room(const health::disk_use& use) const {
+  if (!allowed_.shortage.stops_serving) return spdlog::info("the transaction log has room for locks again");
+  spdlog::error(fmt::format(
+      "the disk of {}/log is full: {} KiB are free and {} KiB can be reused in the transaction log, but locks and "
+      "sessions need {} KiB. This node stops serving; free space on that disk, and the node resumes by itself",
+      settings_.data_dir, use.on.log.free_bytes >> 10, use.log_reusable_bytes >> 10,
+      settings_.disk.lock_room_bytes(use.on) >> 10));
 }
 
 void log_writer::compact_if_due() {

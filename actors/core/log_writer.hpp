@@ -68,6 +68,7 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   health::disk_use measure_disks() const;
   void check_space();
   void log_space(const health::disk_use&) const;
+  void log_lock_room(const health::disk_use&) const;
   void compact_if_due();
   void scrub();
 

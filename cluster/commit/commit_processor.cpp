@@ -296,7 +296,7 @@ void commit_processor::on_expired(const std::vector<session_id>& sessions, std::
   impl_->preparer.expire_overdue(now_ms, fx.proposals);
 }
 
-void commit_processor::on_space(bool low, std::uint64_t free_bytes) { impl_->preparer.space_low(low, free_bytes); }
+void commit_processor::on_space(bool low) { impl_->preparer.space_low(low); }
 
 void commit_processor::on_tree_limit(std::uint64_t bytes, node_id node, std::uint64_t ceiling_bytes) {
   impl_->preparer.limit_tree(bytes, node, ceiling_bytes);

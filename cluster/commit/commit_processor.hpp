@@ -202,7 +202,7 @@ class commit_processor {
   /// Before each leadership: a random number other than 0 (schema/epoch_chain.hpp).
   void set_epoch_id(epoch_id);
   /// The ensemble lacks disk space, or not any more: while leading, requests that need space are refused (SYSTEMERROR).
-  void on_space(bool low, std::uint64_t free_bytes = UINT64_MAX);
+  void on_space(bool low);
   /// While leading, writes that would make the tree larger than `node` has room for are refused (SYSTEMERROR).
   void on_tree_limit(std::uint64_t bytes, node_id node, std::uint64_t ceiling_bytes = UINT64_MAX);
   /// Reads whose replies would take too much of it are refused.

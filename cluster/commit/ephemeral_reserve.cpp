@@ -19,10 +19,7 @@ std::uint64_t charge_for(const change_draft& change) {
 
 }  // namespace
 
-std::uint64_t ephemeral_reserve::size_bytes() const {
-  const auto usable_space_bytes = free_bytes_ - std::min(free_bytes_, untouched_space_bytes);
-  return std::min({max_bytes, tree_limit_bytes_ / room_divisor, usable_space_bytes / room_divisor});
-}
+std::uint64_t ephemeral_reserve::size_bytes() const { return std::min(max_bytes, tree_limit_bytes_ / room_divisor); }
 
 bool ephemeral_reserve::admits(session_id session, std::span<const change_draft> changes) const {
   std::uint64_t bytes = 0;
@@ -44,17 +41,18 @@ void ephemeral_reserve::release(const change_draft& change, bool is_disk_full) {
   if (change.what != change_draft::kind::del) return;
   const auto charged = znodes_.find(change.path);
   if (charged == znodes_.end()) return;
+  used_bytes_ -= charged->second.bytes;
   if (is_disk_full)
     awaiting_refund_.push_back(charged->second);
   else
-    refund(charged->second);
+    refund_to_session(charged->second);
   znodes_.erase(charged);
 }
 
 void ephemeral_reserve::on_tick(std::int64_t now_ms) {
   if (std::abs(now_ms - last_refund_ms_) < refund_interval_ms) return;  // The wall clock may go back.
   last_refund_ms_ = now_ms;
-  for (const auto& charged : awaiting_refund_) refund(charged);
+  for (const auto& charged : awaiting_refund_) refund_to_session(charged);
   awaiting_refund_.clear();
 }
 
@@ -65,8 +63,7 @@ void ephemeral_reserve::clear() {
   awaiting_refund_.clear();
 }
 
-void ephemeral_reserve::refund(const znode_charge& charged) {
-  used_bytes_ -= charged.bytes;
+void ephemeral_reserve::refund_to_session(const znode_charge& charged) {
   auto& own_bytes = bytes_by_session_.at(charged.session);
   own_bytes -= charged.bytes;
   if (own_bytes == 0) bytes_by_session_.erase(charged.session);

@@ -2,8 +2,10 @@
 /// The room from which a leader admits small ephemeral znodes and their containers while the disks or the memory are full.
 ///
 /// A znode is charged until it is deleted. One session may use only a share, so that a runaway client leaves room for the
-/// locks of the others. On full disks the transaction log keeps growing under creates and deletes, so there a delete refunds
-/// its charge only at the end of the minute.
+/// locks of the others. On full disks the transaction log keeps growing under creates and deletes, so there a session gets a
+/// deleted znode's charge back only at the end of the minute. Other sessions can use that room at once.
+///
+/// The reserve does not depend on free disk space: a node that has no room for it stops serving (disk_budget::lock_room_bytes).
 
 #include <cstdint>
 #include <functional>
@@ -25,12 +27,9 @@ class ephemeral_reserve {
   /// For the records of a znode's create and delete, beside its path, data and ACL.
   static constexpr std::uint64_t znode_overhead_bytes = 512;
   static constexpr std::int64_t refund_interval_ms = 60'000;
-  /// The reserve never takes this last space of a disk, however many leaders and refunds there are.
-  static constexpr std::uint64_t untouched_space_bytes = std::uint64_t{16} << 20;
 
-  /// The reserve is at most a 32nd of the largest tree, and of the free space that it may take.
+  /// The reserve is at most a 32nd of the largest tree.
   void fit_to_tree_limit(std::uint64_t tree_limit_bytes) { tree_limit_bytes_ = tree_limit_bytes; }
-  void fit_to_free_space(std::uint64_t free_bytes) { free_bytes_ = free_bytes; }
   bool admits(session_id, std::span<const change_draft>) const;
   /// Does nothing unless the change is a create.
   void charge(session_id, const change_draft&);
@@ -48,11 +47,10 @@ class ephemeral_reserve {
   };
 
   std::uint64_t size_bytes() const;
-  void refund(const znode_charge&);
+  void refund_to_session(const znode_charge&);
 
   std::uint64_t tree_limit_bytes_ = UINT64_MAX;
-  std::uint64_t free_bytes_ = UINT64_MAX;
-  std::uint64_t used_bytes_ = 0;
+  std::uint64_t used_bytes_ = 0;  ///< the charges of `znodes_`
   std::map<session_id, std::uint64_t> bytes_by_session_;
   std::map<std::string, znode_charge, std::less<>> znodes_;
   std::vector<znode_charge> awaiting_refund_;

@@ -85,10 +85,7 @@ class preparation {
 
   /// The ensemble lacks disk space: create, setData and setACL, also in a multi or call, get SYSTEMERROR until it
   /// has space again, while reads, deletes, small ephemeral creates, sessions and their ends go on.
-  void space_low(bool low, std::uint64_t free_bytes) {
-    space_low_ = low;
-    reserve_.fit_to_free_space(free_bytes);
-  }
+  void space_low(bool low) { space_low_ = low; }
   /// Writes that would make the tree larger than `node` has room for are refused with SYSTEMERROR.
   void limit_tree(std::uint64_t bytes, node_id node, std::uint64_t ceiling_bytes) {
     growth_.set(bytes, node, ceiling_bytes);

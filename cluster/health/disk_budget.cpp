@@ -37,6 +37,13 @@ std::uint64_t spare_bytes(const volume_space& volume) {
 
 std::uint64_t room_for_log(const disk_use& use) { return free_of(use.on.log) + use.log_reusable_bytes; }
 
+/// Such a volume needs no free space, because all writes go to the free pages of that one file. Without free space the log cannot be
+/// compacted, so waiting for it would never end.
+bool has_only_sparse_log(const volume_space& volume, const disk_use& use) {
+  const bool has_only_log = volume.id != use.on.data.id && volume.id != use.on.checkpoint.id;
+  return has_only_log && use.log_reusable_bytes >= use.on.log_file_bytes / 3 * 2;
+}
+
 std::uint64_t live_checkpoint_bytes(const disk_use& use) {
   return excess_over(use.on.checkpoint_file_bytes, use.checkpoint_reusable_bytes);
 }
@@ -59,20 +66,26 @@ std::uint64_t disk_budget::reserve_of(const volume_space& volume, const volumes&
   return volume.id == on.data.id ? min_free_bytes_ : std::min(min_free_bytes_, volume.capacity_bytes / 4);
 }
 
+/// A file with less room than this is not written. It is small beside the reserve, because deletes cannot make room from then on.
+std::uint64_t disk_budget::least_room_of(const volume_space& volume, const volumes& on) const {
+  return std::min(reserve_of(volume, on) / 16, 4 * unit_bytes_);
+}
+
 std::uint64_t disk_budget::above_reserve(const volume_space& volume, const volumes& on) const {
   return excess_over(free_of(volume), reserve_of(volume, on));
 }
 
-/// The reserve of the data directory is meant for both files, so their free pages count for it wherever they are.
+/// Free pages count only for the volume of their file.
 state disk_budget::level_of(const volume_space& volume, const disk_use& use) const {
   const auto reserve_bytes = reserve_of(volume, use.on);
-  const auto serves = [&](const volume_space& part) { return volume.id == part.id || volume.id == use.on.data.id; };
+  const auto serves = [&](const volume_space& part) { return volume.id == part.id; };
   const auto room_bytes = free_of(volume) + (serves(use.on.log) ? use.log_reusable_bytes : 0);
   auto credit_bytes =
       serves(use.on.checkpoint) ? credit_for_checkpoint(use.checkpoint_reusable_bytes, reserve_bytes) : 0;
   // Unarchived log can be trimmed at any time, so keeping it must not cost a client its write.
   if (serves(use.on.log)) credit_bytes += use.unarchived_bytes;
-  if (room_bytes + credit_bytes < reserve_bytes || free_of(volume) < floor_of(reserve_bytes)) return state::critical;
+  const bool lacks_floor = free_of(volume) < floor_of(reserve_bytes) && !has_only_sparse_log(volume, use);
+  if (room_bytes + credit_bytes < reserve_bytes || lacks_floor) return state::critical;
   return room_bytes < 2 * reserve_bytes ? state::warning : state::ok;
 }
 
@@ -117,6 +130,7 @@ void disk_budget::warn(const disk_use& use, disk_allowance& out) const {
 disk_allowance disk_budget::decide(const disk_use& use) const {
   disk_allowance out;
   warn(use, out);
+  out.shortage.stops_serving = room_for_log(use) < lock_room_bytes(use.on);
 
   const auto log_level = level_of(use.on.log, use);
   out.retains_log = log_level == state::ok;
@@ -140,6 +154,8 @@ disk_allowance disk_budget::decide(const disk_use& use) const {
 std::uint64_t disk_budget::measure_every_bytes(const volumes& on) const {
   return std::clamp(reserve_of(on.log, on) / 32, unit_bytes_, 16 * unit_bytes_);
 }
+
+std::uint64_t disk_budget::lock_room_bytes(const volumes& on) const { return least_room_of(on.log, on); }
 
 std::uint64_t disk_budget::log_share_bytes(const volumes& on) { return on.log.capacity_bytes / 8; }
 
@@ -170,6 +186,15 @@ std::uint64_t disk_budget::spool_bytes(const volumes& on) const { return above_r
 bool disk_budget::has_room_for_second_file(const volume_space& volume, std::uint64_t file_bytes) {
   constexpr std::uint64_t log_growth_bytes = 64 * mib;
   return free_of(volume) >= copy_bytes(file_bytes) + log_growth_bytes && volume.free_inodes >= least_free_inodes;
+}
+
+bool disk_budget::has_room_for_any_checkpoint(const volumes& on, std::uint64_t reusable_bytes) const {
+  return free_of(on.checkpoint) + reusable_bytes >= least_room_of(on.checkpoint, on);
+}
+
+/// Values take whole pages, which is at most twice their size.
+bool disk_budget::has_room_for_early_checkpoint(std::uint64_t free_bytes, std::uint64_t value_bytes) {
+  return value_bytes <= free_bytes / 2;
 }
 
 bool disk_budget::is_small_write(const volume_space& volume, std::uint64_t write_bytes) {

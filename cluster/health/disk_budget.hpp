@@ -3,7 +3,7 @@
 /// README.md has them as a table.
 ///
 /// Each volume has a *reserve*. Client writes are refused when it is reached, and the node lives on it meanwhile: for deletes,
-/// sessions, checkpoints and compactions.
+/// sessions, locks, checkpoints and compactions. A node that has no room left for locks stops serving.
 
 #include <cstdint>
 
@@ -79,6 +79,8 @@ class disk_budget {
   bool is_roomy(const disk_use&) const;
   /// Between two ticks a fast disk could take the whole reserve, so the volumes are also measured after this much log.
   std::uint64_t measure_every_bytes(const volumes&) const;
+  /// A node serves only while its transaction log has this much room, as free space or as free pages of its own file.
+  std::uint64_t lock_room_bytes(const volumes&) const;
   /// What lagging nodes may get of the log, unless the operator has set `log-retain-bytes`.
   static std::uint64_t log_share_bytes(const volumes&);
   /// The manual's rule for the size of a volume.
@@ -93,6 +95,10 @@ class disk_budget {
   std::uint64_t outrun_log_bytes(const volumes&) const;
   std::uint64_t spool_bytes(const volumes&) const;
   static bool has_room_for_second_file(const volume_space&, std::uint64_t file_bytes);
+  /// Even a checkpoint of few changes takes new pages. Without this much room it waits, because a failed write would end the node.
+  bool has_room_for_any_checkpoint(const volumes&, std::uint64_t reusable_bytes) const;
+  /// Whether a checkpoint that is not due yet may begin, if it has at most `value_bytes` of values.
+  static bool has_room_for_early_checkpoint(std::uint64_t free_bytes, std::uint64_t value_bytes);
   /// A write of this many new pages fits without counting the free pages of the file.
   static bool is_small_write(const volume_space&, std::uint64_t write_bytes);
   static std::uint64_t in_place_bytes(const volume_space&, std::uint64_t reusable_bytes, bool is_mostly_deletes);
@@ -122,6 +128,7 @@ class disk_budget {
 
  private:
   std::uint64_t reserve_of(const volume_space&, const volumes&) const;
+  std::uint64_t least_room_of(const volume_space&, const volumes&) const;
   std::uint64_t above_reserve(const volume_space&, const volumes&) const;
   state level_of(const volume_space&, const disk_use&) const;
   bool crowds_out_backup(const disk_use&) const;

@@ -60,8 +60,6 @@ write_limits limits_of(const ensemble_health& now, const zab::membership& member
   write_limits limits;
   limits.space_low = lacks_space(now, members);
   const auto fit_to = [&](node_id id, const node_health& voter) {
-    if (limits.space_low && voter.disk_space == state::critical)
-      limits.disk_free_bytes = std::min(limits.disk_free_bytes, voter.disk_free_bytes >> 20 << 20);
     limits.tree_ceiling_bytes = std::min(limits.tree_ceiling_bytes, tree_ceiling_bytes(voter));
     if (voter.tree_limit_bytes >= limits.tree_limit_bytes) return;
     limits.tree_limit_bytes = voter.tree_limit_bytes;

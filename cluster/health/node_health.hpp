@@ -36,6 +36,7 @@ struct disk_shortage {
   kind cause = kind::reserve;
   disk_place place = disk_place::data_directory;
   std::uint64_t volume_bytes = 0;  ///< disk_budget::volume_bytes_for its checkpoint; 0: unknown
+  bool stops_serving = false;      ///< the transaction log has no room for locks, so the node must not serve
   bool operator==(const disk_shortage&) const = default;
 };
 
@@ -70,7 +71,6 @@ struct write_limits {
   std::uint64_t tree_limit_bytes = unlimited;
   node_id tree_limit_node = 0;                   ///< the voter with the least room
   std::uint64_t tree_ceiling_bytes = unlimited;  ///< the limit for the small ephemeral znodes that a full tree admits
-  std::uint64_t disk_free_bytes = unlimited;     ///< while `space_low`: of the fullest voter, in whole MiB
   std::uint64_t delete_bytes = unlimited;        ///< disk_allowance::delete_bytes, as estimated for the followers
 
   bool operator==(const write_limits&) const = default;

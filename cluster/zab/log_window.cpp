@@ -179,7 +179,10 @@ void log_window::deliver(effects& fx) {
   if (delivered_ >= target || own_reading_) return;
   if (!in_memory(delivered_)) {
     own_reading_ = new_serial();
-    fx.log_reads.push_back({self_, delivered_, chunk_bytes_, own_reading_});
+    // The read waits for the writes before it. If it returned less than those add, delivery would fall back for as long as the load
+    // lasts, and the log could not be trimmed.
+    const auto unsynced_bytes = appended_bytes_ - synced_bytes_;
+    fx.log_reads.push_back({self_, delivered_, chunk_bytes_ + unsynced_bytes, own_reading_});
     return;
   }
   for (auto record = above(delivered_); record != window_.end() && record->zxid <= target; ++record) emit(*record, fx);

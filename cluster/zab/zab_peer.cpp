@@ -30,6 +30,7 @@ struct zab_peer::impl {
   introductions introducing;
   bool resting = false;  ///< our role ended, and we may not look yet
   std::optional<std::int64_t> rests_until_ms;
+  bool waits_for_space = false;         ///< our role ended because the transaction log has no room for locks
   bool stopped = self.settings.fenced;  ///< our data is obsolete: until the process has ended we take no role
   bool has_yielded = false;             ///< no later message may choose another way to give up our data
   std::optional<std::int64_t> state_store_silent_ms;  ///< nothing before its first sign of life
@@ -44,6 +45,17 @@ struct zab_peer::impl {
     const auto elapsed_ms = std::min(now_ms - std::exchange(ticked_ms, now_ms), longest_tick_ms);
     if (state_store_silent_ms) *state_store_silent_ms += elapsed_ms / (self.install.irrevocable() ? load_factor : 1);
     self.checkpoint_stalled = state_store_silent_ms > std::max(self.settings.init_timeout_ms, least_timeout_ms);
+  }
+
+  /// A node that served without granting locks would be in a state that no ZooKeeper client expects. Only a node that serves is
+  /// stopped, because one that synchronizes may be about to replace its files with a smaller snapshot.
+  void watch_disk_space(std::int64_t now_ms, effects& fx) {
+    if (!self.own_health.shortage.stops_serving) {
+      if (std::exchange(waits_for_space, false)) maybe_look(now_ms, fx);
+    } else if (self.role != commit::role::looking) {
+      waits_for_space = true;
+      self.end("the disk of this node is full");
+    }
   }
 
   /// A warning keeps leadership from being transferred to this node.
@@ -136,7 +148,7 @@ struct zab_peer::impl {
   /// Not while a checkpoint is being put in place, since our history is about to change; nor while our disk hangs: with
   /// the best vote we would be elected again and again, and could never lead.
   void maybe_look(std::int64_t now_ms, effects& fx) {
-    if (!resting || stopped || self.install.zxid || self.disk_hangs_for_ms(now_ms)) return;
+    if (!resting || stopped || waits_for_space || self.install.zxid || self.disk_hangs_for_ms(now_ms)) return;
     if (introducing.rivals().any()) return;
     if (rests_until_ms && now_ms < *rests_until_ms) return;
     rests_until_ms.reset();
@@ -384,6 +396,7 @@ void zab_peer::tick(std::int64_t now_ms, effects& fx) {
   if (impl_->leading) impl_->leading->tick(now_ms, fx);
   if (impl_->learning) impl_->learning->tick(now_ms, fx);
   impl_->mends.tick(now_ms, fx);
+  impl_->watch_disk_space(now_ms, fx);
   if (impl_->rests_until_ms) impl_->maybe_look(now_ms, fx);
   impl_->settle(now_ms, fx);
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "cluster/health/disk_budget.hpp"
 #include "persistence/store/log_store.hpp"
 #include "persistence/store/replayed_log.hpp"
 
@@ -72,7 +73,7 @@ class checkpoint_schedule {
     if (under_way_ || (transactions_ == 0 && !unfinished_)) return false;
     // A checkpoint that does not fit would end the node. However often the same values were set, it holds each once.
     const auto value_bytes = std::min(bytes_, tree_bytes + bytes_around_entry * entries);
-    const bool at_once = wanted_ && max_page_overhead * value_bytes <= free_;
+    const bool at_once = wanted_ && health::disk_budget::has_room_for_early_checkpoint(free_, value_bytes);
     const auto grown_bytes = tree_bytes - *least_tree_bytes_;
     const bool has_mostly_grown = grown_bytes >= std::max(limits_.growth, bytes_ / max_log_per_new_byte);
     // A node with less memory that can hold the present tree must be able to copy the checkpoint, and to replay the log after it.
@@ -91,8 +92,6 @@ class checkpoint_schedule {
 
  private:
   static constexpr std::uint64_t bytes_around_entry = 512;
-  /// Values take whole pages, which is at most twice their size.
-  static constexpr std::uint64_t max_page_overhead = 2;
   /// A log that is more than three times the growth of the tree consists mostly of updates. Waiting then pays, because a later
   /// checkpoint writes each updated znode only once.
   static constexpr std::uint64_t max_log_per_new_byte = 3;

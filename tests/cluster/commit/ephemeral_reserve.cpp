@@ -114,10 +114,16 @@ TEST_CASE_FIXTURE(full_ensemble, "the reserve is full again once the ensemble ha
   CHECK(run_away(c) == znodes_per_session());
 }
 
-TEST_CASE_FIXTURE(full_ensemble, "the reserve leaves the last space of a disk alone") {
-  e.at(1).on_space(true, reserve::untouched_space_bytes);
-  CHECK(lock(c) == err::system_error);
-  e.at(1).on_space(true, reserve::untouched_space_bytes + (1 << 20));
+TEST_CASE_FIXTURE(full_ensemble,
+                  "sessions that have used up their shares and deleted their znodes leave the reserve to others") {
+  fill_disks();
+  e.tick(100);
+  for (std::uint64_t i = 0; i <= reserve::shares; ++i) {
+    client busy{e, 2};
+    ask_for_errors(busy);
+    CHECK(run_away(busy) == znodes_per_session());
+    busy.call(op::close_session);
+  }
   CHECK(lock(c) == err::ok);
 }
 

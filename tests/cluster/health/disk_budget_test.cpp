@@ -40,6 +40,25 @@ TEST_CASE("free pages count, but those of the checkpoint only for half of the re
   CHECK(disk_level(use) == state::critical);
 }
 
+TEST_CASE("a node stops serving when its free space and the free pages of its log leave no room for locks") {
+  const auto stops = [](const disk_use& use) { return usual_budget.decide(use).shortage.stops_serving; };
+  CHECK_FALSE(stops(with_free_mib(4)));
+  auto use = with_free_mib(1);
+  use.checkpoint_reusable_bytes = 1000 * one_mib;
+  use.log_reusable_bytes = 3 * one_mib - 1;
+  CHECK(stops(use));
+  use.on = volumes::single(0);
+  use.log_reusable_bytes = 4 * one_mib;
+  CHECK_FALSE(stops(use));
+
+  CHECK(stops(with_log_volume(1024, 3)));
+  CHECK_FALSE(stops(with_log_volume(128, 2)));
+  use = with_log_volume(1024, 900);
+  use.on.data.free_bytes = use.on.checkpoint.free_bytes = 0;
+  CHECK_FALSE(stops(use));
+  CHECK_FALSE(disk_budget(0).decide(with_free_mib(0)).shortage.stops_serving);
+}
+
 TEST_CASE("a volume at log/ is reported, trimmed and refused by its own free space") {
   const auto roomy = usual_budget.decide(with_log_volume(1024, 900));
   CHECK(roomy.level == state::ok);
@@ -55,6 +74,27 @@ TEST_CASE("a volume at log/ is reported, trimmed and refused by its own free spa
 TEST_CASE("a volume at log/ that is smaller than min-free-space accepts writes") {
   CHECK(disk_level(with_log_volume(200, 100)) == state::ok);
   CHECK(disk_level(with_log_volume(200, 49)) == state::critical);
+}
+
+TEST_CASE("the free pages of a log on another volume give the checkpoint no room") {
+  auto use = with_log_volume(10'000, 9'000);
+  use.on.data.free_bytes = use.on.checkpoint.free_bytes = 255 * one_mib;
+  use.log_reusable_bytes = 500 * one_mib;
+  CHECK(disk_level(use) == state::critical);
+}
+
+TEST_CASE("a volume at log/ without free space is healthy again once two thirds of the log are free pages") {
+  auto use = with_log_volume(1024, 0);
+  use.on.log_file_bytes = 900 * one_mib;
+  use.log_reusable_bytes = 600 * one_mib;
+  CHECK(disk_level(use) == state::ok);
+  use.log_reusable_bytes -= one_mib;
+  CHECK(disk_level(use) == state::critical);
+}
+
+TEST_CASE("no checkpoint is written with less than 4 MiB of free space and free pages") {
+  CHECK(usual_budget.has_room_for_any_checkpoint(volumes::single(one_mib), 3 * one_mib));
+  CHECK_FALSE(usual_budget.has_room_for_any_checkpoint(volumes::single(one_mib), 3 * one_mib - 1));
 }
 
 TEST_CASE("a full data directory does not trim the log on another volume") {

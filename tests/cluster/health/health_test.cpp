@@ -92,13 +92,6 @@ TEST_CASE_FIXTURE(three_voters,
   CHECK(target_within(tick_ms) == 2);
 }
 
-TEST_CASE_FIXTURE(three_voters, "the limits name the free space of the fullest voter once writes are refused") {
-  follower(2).health = {.disk_space = state::critical, .disk_free_bytes = 90 * mib};
-  CHECK(limits_of(now, members).disk_free_bytes == unlimited);
-  follower(3).health = {.disk_space = state::critical, .disk_free_bytes = 40 * mib + 1};
-  CHECK(limits_of(now, members).disk_free_bytes == 40 * mib);
-}
-
 TEST_CASE_FIXTURE(three_voters, "the ceiling of the tree is a little above the limit, and lets each voter return") {
   constexpr std::uint64_t percent = std::uint64_t{10} << 20;
   now.of_leader = {.memory_limit_bytes = 100 * percent, .tree_limit_bytes = 70 * percent};
