@@ -71,6 +71,9 @@ constexpr std::array list{
         "deletes_lead_out",
         "On full disks, deletes are committed and a lagging node returns. Once all is deleted, writes resume and "
         "no node warns."},
+    check_info{"grants_locks_or_stops",
+               "While another program has filled disks, the ensemble grants locks or does not serve. It accepts all "
+               "writes again once there is room."},
     check_info{"recovery",
                "After a crash a disk holds what was written before, or that and all of the write under way."},
     check_info{

@@ -19,6 +19,27 @@ constexpr std::int64_t space_returns_within_ms = 20'000;
 
 std::string filler_path(int number) { return "/filler-" + std::to_string(number); }
 
+std::string create_request(const std::string& path, std::size_t value_bytes, std::int32_t mode) {
+  std::string body;
+  jute::writer create(body);
+  create.ustring(path);
+  create.ustring(std::string(value_bytes, 'x'));
+  create.i32(1);
+  create.i32(zk::perm::all);
+  create.ustring("world");
+  create.ustring("anyone");
+  create.i32(mode);
+  return body;
+}
+
+std::string delete_request(const std::string& path) {
+  std::string body;
+  jute::writer request(body);
+  request.ustring(path);
+  request.i32(-1);
+  return body;
+}
+
 }  // namespace
 
 std::uint64_t full_disk_check::disk_errors() const {
@@ -30,6 +51,10 @@ std::uint64_t full_disk_check::disk_errors() const {
 void full_disk_check::check_disks() {
   if (disk_errors() != errors_before_)
     world_.breach("writes_never_fill_disks", "a node has run out of space at " + std::to_string(znodes_) + " znodes");
+}
+
+void full_disk_check::restart_stopped_nodes() {
+  for (const auto id : members_) nodes_.start(id);
 }
 
 bool full_disk_check::has_converged() const {
@@ -45,7 +70,7 @@ void full_disk_check::require(const std::function<bool()>& condition, std::int64
                               const std::string& otherwise) {
   const auto holds = [&] {
     check_disks();
-    for (const auto id : members_) nodes_.start(id);
+    restart_stopped_nodes();
     return condition();
   };
   if (!wait_for(holds, limit_ms)) world_.breach("deletes_lead_out", otherwise);
@@ -66,15 +91,7 @@ bool full_disk_check::repeat_until(const std::function<void()>& ask, const std::
 
 bool full_disk_check::create_next(std::int64_t limit_ms) {
   const auto path = filler_path(znodes_);
-  std::string body;
-  jute::writer create(body);
-  create.ustring(path);
-  create.ustring(std::string(filler_bytes, 'x'));
-  create.i32(1);
-  create.i32(zk::perm::all);
-  create.ustring("world");
-  create.ustring("anyone");
-  create.i32(0);
+  const auto body = create_request(path, filler_bytes, 0);
   if (!repeat_until([&] { nodes_.ask_leader(zk::op::create, body); }, [&] { return leader_has(path); }, limit_ms))
     return false;
   ++znodes_;
@@ -83,10 +100,7 @@ bool full_disk_check::create_next(std::int64_t limit_ms) {
 
 bool full_disk_check::delete_last(std::int64_t limit_ms) {
   const auto path = filler_path(--znodes_);
-  std::string body;
-  jute::writer request(body);
-  request.ustring(path);
-  request.i32(-1);
+  const auto body = delete_request(path);
   return repeat_until([&] { nodes_.ask_leader(zk::op::del, body); }, [&] { return !leader_has(path); }, limit_ms);
 }
 
@@ -161,6 +175,49 @@ void full_disk_check::empty() {
   world_.count("full disks: space returned");
 }
 
+/// The request has no session, so a container stands for the lock. It is admitted from the same reserve as an ephemeral znode.
+bool full_disk_check::grants_lock(const std::string& path) {
+  constexpr std::int32_t container_mode = 4;
+  constexpr std::size_t lock_bytes = 500;
+  constexpr std::int64_t repeat_every_ms = 200;
+  const auto is_granted = [&] { return nodes_.leader() != 0 && leader_has(path); };
+  const auto has_leader = [&] { return nodes_.leader() != 0; };
+  for (const auto end_ms = world_.now_ms() + nodes_.leads_within_ms(); world_.now_ms() < end_ms;) {
+    if (!wait_for(has_leader, lasting_refusal_ms)) return false;
+    nodes_.ask_leader(zk::op::create_container, create_request(path, lock_bytes, container_mode));
+    if (!wait_for(is_granted, repeat_every_ms)) continue;
+    nodes_.ask_leader(zk::op::del, delete_request(path));
+    return true;
+  }
+  world_.breach("grants_locks_or_stops", "the ensemble serves, but does not grant the lock " + path);
+  return false;
+}
+
+/// A write that is on its way may fail when the space vanishes, so a node may also exit. It is started again once there is room.
+void full_disk_check::fill_by_another_program() {
+  // These stay within one session's share of the reserve.
+  constexpr int max_locks = 100;
+  const auto spared = chance_.draw(members_.size() + 1);
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    const auto free_bytes = chance_.one_in(2) ? 0 : chance_.draw(32 * scaled_mib);
+    if (i != spared) nodes_.at(members_[i]).on_disk.fill(free_bytes);
+  }
+  pass(lasting_refusal_ms);
+  int locks = 0;
+  while (locks < max_locks && !world_.broken() && grants_lock("/lock-" + std::to_string(locks))) ++locks;
+  if (locks != 0) world_.count("full disks: locks granted beside another program");
+  if (locks != max_locks) world_.count("full disks: service stopped");
+
+  for (const auto id : members_) nodes_.at(id).on_disk.remove_filler();
+  errors_before_ = disk_errors();
+  const auto all_serve = [&] {
+    restart_stopped_nodes();
+    return has_converged();
+  };
+  if (!wait_for(all_serve, nodes_.converges_within_ms()) || !create_next(space_returns_within_ms))
+    world_.breach("grants_locks_or_stops", "the ensemble does not resume after the other program has freed the disks");
+}
+
 void full_disk_check::run() {
   if (!wait_until_healthy()) return;
   members_ = running_members();
@@ -168,6 +225,7 @@ void full_disk_check::run() {
   fill();
   let_follower_lag();
   empty();
+  fill_by_another_program();
 }
 
 }  // namespace troupe::sim

@@ -1,6 +1,7 @@
 #pragma once
 /// A last phase: all nodes get small disks, and a runaway client fills them. A follower then misses deletes and needs a snapshot, and
 /// at last everything is deleted. No write of a disk may fail, and the space must come back without an operator.
+/// Then another program fills some of the disks, and the ensemble must grant locks for as long as it serves.
 
 #include <string>
 
@@ -18,6 +19,9 @@ class full_disk_check : last_phase {
   void fill();
   void let_follower_lag();
   void empty();
+  void fill_by_another_program();
+  /// Takes and releases one lock. False: the ensemble has stopped serving.
+  bool grants_lock(const std::string& path);
 
   /// Both repeat their request until the leader has applied it. False: it has not within that time.
   bool create_next(std::int64_t limit_ms);
@@ -27,6 +31,7 @@ class full_disk_check : last_phase {
   /// Also starts the nodes that have stopped themselves, as their supervisor would.
   void require(const std::function<bool()>& condition, std::int64_t limit_ms, const std::string& otherwise);
   void check_disks();
+  void restart_stopped_nodes();
   bool has_converged() const;
   bool leader_has(const std::string& path) const;
   std::uint64_t disk_errors() const;

@@ -75,6 +75,21 @@ void disk::fail_write(std::uint64_t n, int error) { state_->fail_write_in = n, s
 void disk::fail_sync(std::uint64_t n, int error) { state_->fail_sync_in = n, state_->sync_error = error; }
 void disk::limit(std::uint64_t bytes) { state_->limit = bytes; }
 void disk::resize(std::uint64_t bytes) { state_->size = bytes; }
+
+void disk::fill(std::uint64_t free_bytes) {
+  const auto excess_on = [&](const std::string& key) {
+    const auto bytes = state_->free(key);
+    return bytes - std::min(bytes, free_bytes);
+  };
+  state_->filler_bytes += excess_on({});
+  if (state_->log_size != 0) state_->log_filler_bytes += excess_on("log");
+}
+
+void disk::remove_filler() {
+  state_->filler_bytes = 0;
+  state_->log_filler_bytes = 0;
+}
+
 void disk::mount_log_volume(std::uint64_t bytes) { state_->log_size = bytes; }
 void disk::write_second_files() { state_->writes_second_files = true; }
 void disk::set_temporary_bytes(std::uint64_t bytes) { state_->temporary_bytes = bytes; }

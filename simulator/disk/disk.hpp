@@ -105,6 +105,9 @@ class disk {
   void limit(std::uint64_t bytes);
   /// The same for good: it is the disk's size, which nothing heals.
   void resize(std::uint64_t bytes);
+  /// Another program takes all but `free_bytes` of each volume. It takes nothing of what the node frees later.
+  void fill(std::uint64_t free_bytes);
+  void remove_filler();
   /// From now on log/ is a volume of its own, of this size.
   void mount_log_volume(std::uint64_t bytes);
   /// From now on a snapshot takes space beside the file that it replaces, as in LMDB.

@@ -61,7 +61,7 @@ struct disk::state {
   /// Both are about the volume that holds this path.
   std::uint64_t used(const std::string& key = {}) const;
   std::uint64_t free(const std::string& key = {}) const {
-    const auto all = is_on_log_volume(key) ? log_size : std::min(size, limit);
+    const auto all = is_on_log_volume(key) ? log_size - log_filler_bytes : std::min(size - filler_bytes, limit);
     const auto taken = used(key);
     return all > taken ? all - taken : 0;
   }
@@ -79,7 +79,9 @@ struct disk::state {
   unsynced armed_mode = unsynced::random;
   int write_error = EIO, sync_error = EIO;
   std::uint64_t size = UINT64_MAX, limit = UINT64_MAX;
-  std::uint64_t log_size = 0;  ///< of the volume at log/; 0: there is none
+  std::uint64_t log_size = 0;          ///< of the volume at log/; 0: there is none
+  std::uint64_t filler_bytes = 0;      ///< what another program has taken of `size`
+  std::uint64_t log_filler_bytes = 0;  ///< and of `log_size`
   bool writes_second_files = false;
   std::uint64_t temporary_bytes = 0;
 

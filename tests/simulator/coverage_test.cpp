@@ -176,7 +176,8 @@ std::map<std::string, event_names> phase_events() {
       {"full-disks",
        {"full disks: one volume", "full disks: the log has its own volume", "full disks: writes refused",
         "outdated data gave way to a snapshot", "full disks: follower returned", "disk: file compacted",
-        "full disks: space returned"}},
+        "full disks: space returned", "full disks: locks granted beside another program",
+        "full disks: service stopped"}},
       {"way-back", {"way back: returned", "way back: returned in place", "way back: cancelled"}}};
 }
 

@@ -73,6 +73,19 @@ void script::write(node_id id, const std::string& path) {
   close_session(writer);
 }
 
+std::size_t script::lock(client& owner, const std::vector<std::string>& paths, const std::string& data) {
+  announce(fmt::format("create {} ephemeral znodes, beginning with {}", paths.size(), paths.front()));
+  std::vector<history::call_id> calls;
+  calls.reserve(paths.size());
+  for (const auto& path : paths) {
+    auto create = request_for(zk::op::create, path, data);
+    create.flags = history::request::ephemeral;
+    calls.push_back(owner.ask(std::move(create)));
+  }
+  const auto is_granted = [&](history::call_id call) { return await_reply(owner, call).error == zk::err::ok; };
+  return static_cast<std::size_t>(std::ranges::count_if(calls, is_granted));
+}
+
 void script::move(client& one, node_id id) {
   const auto session = one.session();
   one.stay_with(id);

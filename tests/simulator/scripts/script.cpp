@@ -203,6 +203,18 @@ void script::expect_own_ensemble(const node_list& ids) {
 
 // ---- disks
 
+void script::fill_disks(const node_list& ids, std::uint64_t free_bytes) {
+  announce(fmt::format("another program leaves {} bytes on the disks of nodes {}", free_bytes, ids.text()));
+  for (const auto id : ids) at(id).on_disk.fill(free_bytes);
+}
+
+void script::free_disks(const node_list& ids) {
+  announce(fmt::format("the other program frees the disks of nodes {}", ids.text()));
+  for (const auto id : ids) at(id).on_disk.remove_filler();
+}
+
+// ---- data directories
+
 void script::wipe(const node_list& ids) {
   for (const auto id : ids) {
     require_stopped(id);

@@ -66,7 +66,12 @@ class script {
   /// Tells the checks that these empty nodes are going to bootstrap a second ensemble. It waits for nothing.
   void expect_own_ensemble(const node_list&);
 
-  // ---- disks. Only `snapshot` works on a running node.
+  // ---- disks
+  /// Another program leaves only so much free space to these nodes, until `free_disks`.
+  void fill_disks(const node_list&, std::uint64_t free_bytes = 0);
+  void free_disks(const node_list&);
+
+  // ---- data directories. Only `snapshot` works on a running node.
   void wipe(const node_list&);
   /// The node's data directory, configuration file and address at this moment.
   machine snapshot(node_id);
@@ -104,6 +109,8 @@ class script {
   client& open_session(node_id);
   /// Sends the creates without a pause, and waits for all replies.
   void write(client&, const std::vector<std::string>& paths, const std::string& data = {});
+  /// The same with ephemeral znodes. Returns how many were created.
+  std::size_t lock(client&, const std::vector<std::string>& paths, const std::string& data = {});
   /// The client connects to that node, which must accept its session.
   void move(client&, node_id);
   void close_session(client&);
