@@ -99,7 +99,8 @@ class MigrateIn(harness.CommandTest):
     def test_a_dry_run_and_a_cancel_leave_zookeepers_files_as_they_were(self):
         machines = self.machines_with(*[(1, [b"/a"])] * 3)
         before = self.files(1)
-        self.assertIn("rsync", self.migrate(1, "--dry-run"))
+        machines.path(1, "java.env").write_text('SERVER_JVMFLAGS="-javaagent:/opt/exporter.jar=7071:rules.yml"')
+        self.assertRegex(self.migrate(1, "--dry-run"), "(?s)rsync.*/opt/exporter.jar.*metrics-port")
         self.assertEqual(sorted(os.listdir(machines.data(1))), ["myid", "version-2"])
         self.assertIn("free, but the node needs", self.migrate(1, "--dry-run", "--set=min-free-space=1000000GiB", code=2))
         self.assertIn("could not start", self.migrate(1, "--dry-run", f"--set=peer-secret={self.dir}/missing", code=2))

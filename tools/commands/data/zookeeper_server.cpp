@@ -88,6 +88,7 @@ std::vector<std::string> flag_lines(const jvm_flags& flags) {
 jvm_flags with_later_edits(record_lines& seen, const jvm_flags& in_files) {
   jvm_flags flags;
   for (const auto& line : seen["property"]) flags.add_argument("-D" + line);
+  flags.agents = in_files.agents;
   flags.agents.insert(seen["agent"].begin(), seen["agent"].end());
   const auto& before = seen["property-in-files"];
   const auto now = flag_lines(in_files);
