@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <sstream>
 #include <utility>
 
 #include "actors/config/configuration_source.hpp"
@@ -55,6 +56,27 @@ std::filesystem::path default_data_dir() try {
 /// One node with these properties could not connect to the others, which lack them.
 bool secures_peers(const std::string& property) {
   return property == "zookeeper.sslQuorum" || property == "zookeeper.portUnification";
+}
+
+/// The node would read these variables of the service together with a zoo.cfg, but not with a node.conf.
+std::vector<std::string> with_service_variables(const std::vector<std::string>& given) {
+  jvm_flags flags;
+  std::istringstream lines(read_configuration_file(service_paths::options_file).text);
+  for (std::string line; std::getline(lines, line);) {
+    const auto variable = line.substr(0, line.find('='));
+    if (variable.starts_with('#') || !(variable.ends_with("JVMFLAGS") || variable.ends_with("_OPTIONS")) ||
+        variable == "TROUPE_OPTIONS")
+      continue;
+    // systemd expands nothing in this file.
+    std::erase_if(line, [](char letter) { return letter == '"' || letter == '\''; });
+    std::istringstream words(line.substr(line.find('=') + 1));
+    for (std::string word; words >> word;) flags.add_argument(word);
+  }
+  std::vector<std::string> all;
+  all.reserve(flags.properties.size() + given.size());
+  for (const auto& [name, value] : flags.properties) all.push_back(name + "=" + value);
+  all.insert(all.end(), given.begin(), given.end());
+  return all;
 }
 
 }  // namespace
@@ -145,7 +167,13 @@ node_conf_draft service_setup::earlier_own_keys() {
   // The import has the data of the members that zoo.cfg lists.
   draft.own.erase("members");
   if (is_of_migration || running_.zoo_cfg == service_paths::copied_zoo_cfg) draft.set_own(running_.settings);
+  const auto former_backup = draft.own.contains("backup") ? draft.values["backup"] : "";
   draft.set_own(request_.source.settings);
+  if (!former_backup.empty() && draft.values["backup"] == former_backup &&
+      std::filesystem::is_directory(server_.directories.front() / "version-2"))
+    losses_.emplace_back(
+        "The key `backup` names the repository of the former ensemble, which a new one cannot use. Give it a new "
+        "repository.");
   return draft;
 }
 
@@ -159,6 +187,10 @@ void service_setup::translate(node_conf_draft& draft, const std::filesystem::pat
   const bool has_admin_server =
       server_.ports.empty() ? zookeeper.names_admin_server || serves_metrics : server_.ports.contains(config.http_port);
   draft.take_translation(zookeeper, has_admin_server);
+  if (server_.ports.empty())
+    losses_.emplace_back(
+        "No dry run has seen ZooKeeper running, so its system properties come only from its unit and its files of "
+        "variables. If a start script sets others, such as one that demands a login, give them with -D.");
   if (server_.ports.empty() && config.http_port != 0 && !draft.values.contains("http-port"))
     losses_.push_back(
         "The node gets no HTTP port, because no dry run has seen ZooKeeper's admin server. If you need port " +
@@ -184,7 +216,7 @@ void service_setup::plan(node_conf_draft draft, const std::filesystem::path& nod
 
 void service_setup::plan_from_zookeeper(const std::filesystem::path& node_dir) {
   auto draft = earlier_own_keys();
-  translate(draft, server_.zoo_cfg, server_.definitions_with(request_.source.definitions));
+  translate(draft, server_.zoo_cfg, server_.definitions_with(with_service_variables(request_.source.definitions)));
   plan(std::move(draft), node_dir, true);
 }
 
@@ -197,12 +229,10 @@ void service_setup::plan_from_copied_zoo_cfg() {
         "ZooKeeper had -D" + name +
         ". TLS between the nodes stays as it is now, because a change needs the steps in docs/security.md.");
   }
-  // The manual of release 0.8 put flags into variables of this file. Its TROUPE_OPTIONS have them as --property.
-  server.flags.add_text(read_configuration_file(service_paths::options_file).text);
   auto given = running_.definitions;
   given.insert(given.end(), request_.source.definitions.begin(), request_.source.definitions.end());
   auto draft = earlier_own_keys();
-  translate(draft, running_.zoo_cfg, server.definitions_with(given));
+  translate(draft, running_.zoo_cfg, server.definitions_with(with_service_variables(given)));
   plan(std::move(draft), present_dir(), true);
 }
 
@@ -263,7 +293,8 @@ void service_setup::place_marker() const {
   std::filesystem::remove(marker);
   persistence::new_file file(marker);
   file.write(std::string("Troupe has replaced this server. Its configuration is in ") + service_paths::node_conf +
-             ", and it needs nothing in this directory.\n");
+             ", and its data was put into " + placement_->data_dir().string() +
+             ". It needs nothing in this directory.\n");
   file.finish();
   persistence::inherit_owner(marker, marker.parent_path());
 }

@@ -84,6 +84,18 @@ std::vector<std::string> flag_lines(const jvm_flags& flags) {
   return lines;
 }
 
+/// A file may have a line that ZooKeeper never used, so such a property counts only if the process or the operator has it.
+bool widens_access(const std::string& name, const std::string& value) {
+  const auto has = [&](const char* part) { return name.find(part) != std::string::npos; };
+  const auto lower = lower_case(value);
+  if (!affects_node(name)) return false;
+  if (has("superUser") || has("superDigest") || has("4lw.commands")) return true;
+  if (has("skipACL")) return lower == "yes";
+  if (has("clientAuth")) return lower != "need";
+  if (has("hostnameVerification")) return lower != "true";
+  return lower == "true" && (has("ortUnification") || has("allowSaslFailedClients") || has("admin.enableServer"));
+}
+
 /// The flags that the process had, with the edits that the unit and the scripts have got since.
 jvm_flags with_later_edits(record_lines& seen, const jvm_flags& in_files) {
   jvm_flags flags;
@@ -96,8 +108,9 @@ jvm_flags with_later_edits(record_lines& seen, const jvm_flags& in_files) {
     if (std::ranges::count(now, line) == 0) flags.properties.erase(split_definition(line).key);
   for (const auto& line : now) {
     if (std::ranges::count(before, line) != 0) continue;
-    if (in_files.computed.contains(line))
-      flags.computed.insert(line);
+    const auto edited = split_definition(line);
+    if (in_files.computed.contains(line) || widens_access(edited.key, edited.value))
+      flags.computed.insert(edited.key);
     else
       flags.add_argument("-D" + line);
   }
@@ -144,11 +157,20 @@ std::vector<std::string> zookeeper_server::definitions_with(const std::vector<st
   for (const auto& definition : overrides) unknown.erase(split_definition(definition).key);
   if (!unknown.empty())
     throw usage_error("the unit or the start scripts of ZooKeeper set " + joined(unknown, ", ") +
-                      " with a variable or quotes, so the value is unknown. Give it with -DNAME=VALUE, or run this "
+                      ", but the value that ZooKeeper has used is unknown. Give it with -DNAME=VALUE, or run this "
                       "command with --dry-run while ZooKeeper runs");
   std::vector<std::string> all;
   all.reserve(flags.properties.size() + overrides.size());
-  for (const auto& [name, value] : flags.properties) all.push_back(name + "=" + value);
+  for (const auto& [name, value] : flags.properties) {
+    const auto prefix = name + "=";
+    const auto sets_it = [&](const std::string& definition) { return definition.starts_with(prefix); };
+    if (!ports.empty() || !widens_access(name, value))
+      all.push_back(prefix + value);
+    else if (std::ranges::none_of(overrides, sets_it))
+      complain(name +
+               " is not applied: it widens access, and only a file shows it, whose line ZooKeeper may not have used. "
+               "To apply it, give it with -D");
+  }
   all.insert(all.end(), overrides.begin(), overrides.end());
   return all;
 }
