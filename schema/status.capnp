@@ -25,6 +25,7 @@ struct Deployment {
   issuedCertificates @6 :List(Text);
   isDrill @7 :Bool;
   container @8 :Text;
+  migrationRisks @9 :List(Text);
 }
 
 struct LearnerReport {
@@ -73,6 +74,16 @@ struct ExtensionReport {
   kind @0 :UInt8;
   name @1 :Text;
   state @2 :UInt8;
+}
+
+struct DiskUsage {
+  checkpointBytes @0 :UInt64;
+  logBytes @1 :UInt64;
+  setAsideBytes @2 :UInt64;
+  repositoryBytes @3 :UInt64;
+  repository @4 :Text;
+  otherBytes @5 :UInt64;
+  ballastBytes @6 :UInt64;
 }
 
 struct NodeReport {
@@ -152,6 +163,7 @@ struct NodeReport {
   rivals @70 :List(UInt8);
   certificateWarningFromS @71 :Int64;  # 0: unknown
   warnedCertificateExpiresS @72 :Int64;
+  lowDisk @73 :DiskUsage;  # absent: the disk has room, or was not measured
 }
 
 struct StatusMember {

@@ -83,6 +83,8 @@ void write(wire::Deployment::Builder to, const deployment& from) {
   to.setDataDir(from.data_dir.c_str());
   to.setPid(from.pid);
   to.setContainer(from.container.c_str());
+  auto risks = to.initMigrationRisks(size_of(from.migration_risks));
+  for (unsigned i = 0; i < risks.size(); ++i) risks.set(i, from.migration_risks[i].c_str());
   auto files = to.initIssuedCertificates(size_of(from.issued_certificates));
   for (unsigned i = 0; i < files.size(); ++i) files.set(i, from.issued_certificates[i].c_str());
 }
@@ -97,6 +99,7 @@ deployment read(wire::Deployment::Reader from) {
   to.data_dir = read_text(from.getDataDir());
   to.pid = from.getPid();
   to.container = read_text(from.getContainer());
+  for (const auto risk : limited(from.getMigrationRisks())) to.migration_risks.push_back(read_text(risk));
   for (const auto file : limited(from.getIssuedCertificates())) to.issued_certificates.push_back(read_text(file));
   return to;
 }
@@ -158,6 +161,21 @@ link_report read(wire::LinkReport::Reader from) {
           read_time(from.getEchoUs()),
           read_text(from.getProblem()),
           read_text(from.getCallsFrom())};
+}
+
+void write(wire::DiskUsage::Builder to, const disk_usage& from) {
+  to.setCheckpointBytes(from.checkpoint_bytes);
+  to.setLogBytes(from.log_bytes);
+  to.setSetAsideBytes(from.set_aside_bytes);
+  to.setRepositoryBytes(from.repository_bytes);
+  to.setRepository(from.repository.c_str());
+  to.setOtherBytes(from.other_bytes);
+  to.setBallastBytes(from.ballast_bytes);
+}
+
+disk_usage read(wire::DiskUsage::Reader from) {
+  return {from.getCheckpointBytes(),       from.getLogBytes(),   from.getSetAsideBytes(), from.getRepositoryBytes(),
+          read_text(from.getRepository()), from.getOtherBytes(), from.getBallastBytes()};
 }
 
 void write_extensions(wire::NodeReport::Builder to, const std::vector<extension_report>& from) {
@@ -314,6 +332,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setCertificateWarningFromS(from.certificate_warning_from_s);
   to.setWarnedCertificateExpiresS(from.warned_certificate_expires_s);
   if (from.extensions) write_extensions(to, *from.extensions);
+  if (from.low_disk) write(to.initLowDisk(), *from.low_disk);
   if (from.backups) write(to.initBackups(), *from.backups);
 }
 
@@ -347,6 +366,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.certificate_warning_from_s = std::min(read_amount(from.getCertificateWarningFromS()), year_10000_s);
   to.warned_certificate_expires_s = std::min(read_amount(from.getWarnedCertificateExpiresS()), year_10000_s);
   if (from.hasExtensions()) to.extensions = read(from.getExtensions());
+  if (from.hasLowDisk()) to.low_disk = read(from.getLowDisk());
   if (from.hasBackups()) to.backups = read(from.getBackups());
   return to;
 }

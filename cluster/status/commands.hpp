@@ -20,6 +20,9 @@ class node_commands {
   /// The node is the main process of a container that is not a pod. Its commands are for the container's host.
   bool runs_in_container() const;
 
+  /// The ensemble serves, and the other voters are a quorum if all of them run.
+  bool can_be_spared() const { return can_be_spared_; }
+
   std::string start() const;
   /// Empty for a pod, which Kubernetes would start again.
   std::string stop() const;
@@ -47,7 +50,7 @@ class node_commands {
   std::string data_dir() const;
   std::string config_file() const;
   std::string config_option() const;
-  /// For the end of a remedy that changes the configuration: what a container needs besides. Otherwise it is empty.
+  /// For the end of a remedy that changes the configuration: what a container or a service with a zoo.cfg needs besides. Otherwise it is empty.
   std::string edit_note() const;
 
  private:

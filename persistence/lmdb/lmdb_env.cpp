@@ -1,9 +1,11 @@
 #include "persistence/lmdb/lmdb_env.hpp"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -59,6 +61,24 @@ void allocate_lock_file(const std::filesystem::path& file) {
   if (errno == ENOSPC || errno == EDQUOT) fail_file(file, "create", errno);
 }
 
+/// A file of release 0.8 or earlier cannot get limit_preallocation, so it returns what XFS has allocated beyond its end. Otherwise
+/// the node would refuse writes on a disk that only looks full. After a failure the disk only looks fuller than it is.
+void release_preallocation(MDB_env* env) {
+  constexpr off_t tolerated_bytes = 2 << 20;
+  mdb_filehandle_t descriptor = -1;
+  struct stat file {};
+  struct statfs system {};
+  if (mdb_env_get_fd(env, &descriptor) != 0 || ::fstat(descriptor, &file) != 0) return;
+  if (file.st_blocks * S_BLKSIZE <= file.st_size + tolerated_bytes) return;
+  if (::fstatfs(descriptor, &system) != 0 || system.f_type != XFS_SUPER_MAGIC) return;
+  // A write transaction keeps all other writers from extending the file between these two calls.
+  MDB_txn* write_lock = nullptr;
+  if (mdb_txn_begin(env, nullptr, 0, &write_lock) != 0) return;
+  [[maybe_unused]] const bool is_released =
+      ::fstat(descriptor, &file) == 0 && ::ftruncate(descriptor, file.st_size) == 0;
+  mdb_txn_abort(write_lock);
+}
+
 }  // namespace
 
 // ---- environment
@@ -97,6 +117,7 @@ void lmdb_env::open() {
   const bool only_read = access_ != access::read_write;
   auto fresh = !only_read && !std::filesystem::exists(file_, ignored);
   if (!only_read) allocate_lock_file(directory_ / "lock.mdb");
+  if (fresh) limit_preallocation(open_file(file_, O_RDWR | O_CREAT).get());
   if (auto rc = mdb_env_create(&env_)) env_ = nullptr, fail("set up", rc);
   try {
     mdb_env_set_mapsize(env_, map_size_);
@@ -340,6 +361,7 @@ void lmdb_txn::commit() {
   auto rc = mdb_txn_commit(txn_);
   txn_ = nullptr;
   if (rc) env_.fail("commit", rc);
+  if (!reads_) release_preallocation(env_.env_);
 }
 
 // ---- cursor

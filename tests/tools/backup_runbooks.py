@@ -1,4 +1,4 @@
-"""Runs the shell blocks of docs/backup.md and of undelete as they are written. disaster_runbooks.py has the rest of docs/disaster.md."""
+"""Runs the shell blocks of docs/backup.md and of undelete as they are written. tests/release/disaster_runbooks.py has the rest of docs/disaster.md."""
 import re
 import subprocess
 import unittest
@@ -57,6 +57,7 @@ class Runbooks(ScheduledBackups):
         self.archive(client)
         harness.close_client(client)
         self.assert_every_node_has(b"good")
+        self.follow("Size of the repository")
 
         elsewhere = {"A node is down", "A disk is full", "No quorum", "Restore the ensemble", "Restore into a directory",
                      "In containers"}

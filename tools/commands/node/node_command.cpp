@@ -27,6 +27,7 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
+#include "actors/config/preflight.hpp"
 #include "actors/config/processors.hpp"
 #include "actors/extension/crash_trap.hpp"
 #include "actors/extension/quarantine.hpp"
@@ -40,6 +41,7 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/node_source.hpp"
 #include "tools/commands/node/crash_message.hpp"
+#include "tools/commands/node/journal_priority.hpp"
 #include "tools/commands/node/log_sink.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
@@ -83,8 +85,8 @@ std::shared_ptr<spdlog::logger> open_log(const node_config& config) {
 
 /// For the time before the server log is opened, and after it is closed.
 void log_directly(const node_config& config, spdlog::level::level_enum level, const std::string& text) {
-  write_patiently(STDERR_FILENO,
-                  config.log_format == "json" ? json_log_line({"troupe", level, text}) : complaint(text));
+  const auto lines = config.log_format == "json" ? json_log_line({"troupe", level, text}) : complaint(text);
+  write_patiently(STDERR_FILENO, is_journal(STDERR_FILENO) ? with_journal_priority(level, lines) : lines);
 }
 
 /// As many descriptors as the machine lets us have, and no more connections than those: each port may have half of them.
@@ -266,6 +268,9 @@ int node_command(const node_options& options) {
   const auto obstacles = preflight(starting);
   for (const auto& e : obstacles) log_directly(starting, spdlog::level::err, e);
   if (!obstacles.empty()) return 2;
+  if (const auto mismatch = peer_certificate_mismatch(starting); !mismatch.empty())
+    log_directly(starting, spdlog::level::warn,
+                 "the other nodes may refuse this one: " + mismatch + " (peer-tls-verify-names)");
   const auto& directory = loaded.config.data_dir;
   if (options.is_new &&
       !persistence::read_directory(directory).has_identity) {  // with data it is not, whatever the flag says
@@ -292,7 +297,15 @@ run_command add_node(CLI::App& app) {
   command->add_flag("--new", options->is_new,
                     "bootstraps a new ensemble once a majority of its nodes is started with this flag. Without\n"
                     "the flag, the first start needs all voters, because an empty node may have lost its data");
-  return [options] { return node_command(*options); };
+  return [options] {
+    if (auto migrated = with_migrated_configuration(options->source);
+        !options->print_config && migrated.zoo_cfg != options->source.zoo_cfg) {
+      complain("`troupe migrate in` has replaced " + options->source.zoo_cfg.string() + " and the -D flags with " +
+               migrated.config_file.string() + ", so the node reads that file");
+      options->source = std::move(migrated);
+    }
+    return node_command(*options);
+  };
 }
 
 }  // namespace troupe::tools
