@@ -163,6 +163,7 @@ struct NodeReport {
   certificateWarningFromS @71 :Int64;  # 0: unknown
   warnedCertificateExpiresS @72 :Int64;
   lowDisk @73 :DiskUsage;  # absent: the disk has room, or was not measured
+  diskStopsServing @74 :Bool;
 }
 
 struct StatusMember {

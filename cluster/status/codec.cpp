@@ -258,6 +258,7 @@ void write_load(wire::NodeReport::Builder to, const node_report& from) {
   to.setDiskShortage(number_of(from.health.shortage.cause));
   to.setDiskPlace(number_of(from.health.shortage.place));
   to.setDiskVolumeBytes(from.health.shortage.volume_bytes);
+  to.setDiskStopsServing(from.health.shortage.stops_serving);
   to.setMemoryUsedBytes(from.health.memory_used_bytes);
   to.setMemoryLimitBytes(from.health.memory_limit_bytes);
   to.setTreeBytes(from.health.tree.bytes);
@@ -290,7 +291,8 @@ void read_load(wire::NodeReport::Reader from, node_report& to) {
   to.health.memory = read_enum(from.getMemory(), health::state::critical);
   to.health.disk_free_bytes = from.getDiskFreeBytes();
   to.health.shortage = {read_enum(from.getDiskShortage(), health::disk_shortage::kind::inodes),
-                        read_enum(from.getDiskPlace(), health::disk_place::checkpoint), from.getDiskVolumeBytes()};
+                        read_enum(from.getDiskPlace(), health::disk_place::checkpoint), from.getDiskVolumeBytes(),
+                        from.getDiskStopsServing()};
   to.health.memory_used_bytes = from.getMemoryUsedBytes();
   to.health.memory_limit_bytes = from.getMemoryLimitBytes();
   to.health.tree = {from.getTreeBytes(), from.getOversizedValueBytes()};

@@ -56,6 +56,9 @@ class low_volume {
     std::vector<remedy> remedies;
   };
 
+  /// Deletes and new backups need that.
+  bool can_serve() const { return node_runs_ && !health_.shortage.stops_serving; }
+
   bool is_at(health::disk_place place) const { return health_.shortage.place == place; }
 
   std::string folder() const {
@@ -70,6 +73,8 @@ class low_volume {
     text += " of " + node_text(id_) + " " + shortage_text(health_);
     if (!node_runs_)
       text += ", and the node does not run";
+    else if (health_.shortage.stops_serving)
+      text += ". The node does not serve until there is room";
     else if (health_.disk_space == health::state::critical)
       text += ". Writes are refused when the quorum needs this node";
     if (!usage_ || health_.shortage.cause == shortage_kind::inodes) return text;
@@ -102,7 +107,7 @@ class low_volume {
                        node_.for_node("backup now") + " && " + node_.for_node("backup prune --keep=1 --keep-days=0"),
                        {},
                        true};
-    return node_runs_ ? std::vector{move, prune} : std::vector{move};
+    return can_serve() ? std::vector{move, prune} : std::vector{move};
   }
 
   remedy delete_set_aside_data() const {
@@ -119,7 +124,7 @@ class low_volume {
 
   /// The largest comes first. Those below 1 MiB are left out.
   std::vector<space_user> users_by_size(const disk_usage& usage) const {
-    const auto* deletes = node_runs_ ? ", or delete znodes." : ".";
+    const auto* deletes = can_serve() ? ", or delete znodes." : ".";
     std::vector<space_user> users{
         {usage.repository_bytes, "the backup repository " + usage.repository, shrink_repository(usage.repository)},
         {usage.checkpoint_bytes, "the tree", {make_room(std::string("Enlarge the disk") + deletes + tree_size_note())}},
@@ -173,6 +178,18 @@ remedy make_room_and_start(const ensemble_view& view, node_id id) {
   return {"Make room on the disk of " + node_text(id) + ", as the finding disk-low says. Then start the node.",
           node_commands(view, id).start(),
           {action::free_disk_space, {id}}};
+}
+
+bool waits_for_disk_space(const ensemble_view& view, node_id id) {
+  const auto* report = view.report_of(id);
+  return report != nullptr && !report->has_leader() && report->health.shortage.stops_serving;
+}
+
+remedy make_room_and_wait(const std::vector<node_id>& ids) {
+  return {
+      "Make room on the disk of " + nodes_text(ids) + ", as the finding disk-low says. A node then resumes by itself.",
+      "",
+      {action::free_disk_space, ids}};
 }
 
 std::optional<finding> low_disk(const ensemble_view& view, const node_entry& node) {

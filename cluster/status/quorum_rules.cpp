@@ -353,9 +353,24 @@ std::optional<finding> lack_of_migrated_voters(const ensemble_view& view, const 
   return found;
 }
 
+/// Nothing if the voters that have room on their disks are a quorum.
+std::optional<finding> lack_of_disk_space(const ensemble_view& view, const electorate& voters) {
+  std::vector<node_id> full;
+  std::vector<node_id> others;
+  for (const auto id : voters.present) (waits_for_disk_space(view, id) ? full : others).push_back(id);
+  if (view.members.quorum(others)) return std::nullopt;
+  finding found;
+  found.summary = "a majority of the voters runs, but the disk is full on " + nodes_text(full);
+  if (!voters.missing.empty()) found.summary += "; " + missing_text(view, voters);
+  found.remedies.push_back(make_room_and_wait(full));
+  add_start_remedies(view, voters.missing, found.remedies);
+  return found;
+}
+
 finding reason_for_no_leader(const ensemble_view& view, const electorate& voters) {
   if (auto found = lack_of_migrated_voters(view, voters)) return std::move(*found);
   if (!view.members.quorum(voters.present)) return lack_of_voters(view, voters);
+  if (auto found = lack_of_disk_space(view, voters)) return std::move(*found);
   const auto verdict = voters.waiting ? voters.waiting->verdict : discovery_verdict::too_few_voters;
   if (verdict == discovery_verdict::members_differ || verdict == discovery_verdict::bootstrap_not_allowed ||
       verdict == discovery_verdict::ensemble_exists)
@@ -464,7 +479,11 @@ std::optional<finding> node_behind(const ensemble_view& view, node_id id) {
   const auto lag = view.lag_of(id);
   const auto lag_text = lag ? " by " + std::to_string(*lag) + " transactions" : std::string();
   finding found{"node-lagging", severity::warning, id};
-  if (sync == sync_state::lagging) {
+  if (waits_for_disk_space(view, id)) {
+    found.id = "node-not-serving";
+    found.summary = node_text(id) + " does not serve, because its disk is full";
+    found.remedies.push_back(make_room_and_wait({id}));
+  } else if (sync == sync_state::lagging) {
     found.summary = node_text(id) + " is lagging" + lag_text +
                     (role == node_role::looking ? ", so it serves no clients" : ", so its clients read stale data");
     found.remedies.push_back({"Check its disk and its network connection to the leader, " + node_text(view.leader()) +

@@ -42,6 +42,9 @@ std::optional<finding> low_disk(const ensemble_view&, const node_entry&);
 /// The node does not run, and `troupe status` has found its disk full.
 bool is_stopped_on_full_disk(const ensemble_view&, node_id);
 remedy make_room_and_start(const ensemble_view&, node_id);
+/// The node runs, but does not serve until its disk has room.
+bool waits_for_disk_space(const ensemble_view&, node_id);
+remedy make_room_and_wait(const std::vector<node_id>&);
 remedy repair_slow_disk(const ensemble_view&, node_id);
 remedy repair_checkpoint_volume(const ensemble_view&, node_id);
 

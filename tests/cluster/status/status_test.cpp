@@ -688,6 +688,30 @@ TEST_CASE("a node that has exited on a full disk needs room, and not a check of 
   }
 }
 
+TEST_CASE("nodes that have stopped serving on full disks need room, and no restart, recovery or deletes") {
+  scene s;
+  const auto fill_disk = [&](node_id id) {
+    auto& report = s.report(id);
+    report.role = node_role::looking;
+    report.health.disk_space = health::state::critical;
+    report.health.shortage.stops_serving = true;
+    report.low_disk = disk_usage{.checkpoint_bytes = 100 * mib};
+    report = decode_report(encode(report));
+    std::erase_if(s.leader().learners, [&](const auto& one) { return one.id == id; });
+  };
+  fill_disk(1);
+  CHECK(s.ids() == names{"disk-low", "node-not-serving", "no-fault-tolerance"});
+  CHECK(s.first().remedies.at(0).text == "Enlarge the disk.");
+  CHECK(diagnose(s.view).at(1).remedies.size() == 1);
+  CHECK(diagnose(s.view).at(1).remedies.at(0).step == remedy_step{action::free_disk_space, {1}});
+  fill_disk(2);
+  s.lose_leader();
+  CHECK(s.ids() == names{"no-quorum", "disk-low", "disk-low"});
+  CHECK(s.says("the disk is full on nodes 1 and 2"));
+  CHECK(s.first().remedies.size() == 1);
+  CHECK(s.first().remedies.at(0).step == remedy_step{action::free_disk_space, {1, 2}});
+}
+
 TEST_CASE("a certificate draws a warning from the time that its node reports, and is critical once it has expired") {
   scene s;
   auto& report = s.report(1);
