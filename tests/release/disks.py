@@ -11,6 +11,7 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import tempfile
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
@@ -121,6 +122,9 @@ class VolumeTest(harness.CommandTest):
                     while True:
                         os.posix_fallocate(descriptor, os.fstat(descriptor).st_size, size)
                 self.assertEqual(failure.exception.errno, errno.ENOSPC)
+            with contextlib.suppress(OSError):  # A directory takes a single block, which a large file may not get.
+                for _ in range(100):
+                    tempfile.mkdtemp(dir=self.volume)
         finally:
             os.seteuid(0)
             os.close(descriptor)
@@ -188,16 +192,18 @@ class FullExt4(VolumeTest):
     def test_a_full_data_disk_is_not_reported_as_a_missing_repository(self):
         self.mount("ext4", 400)
         repository = self.make_directory(self.dir / "backups")
+        self.make_directory(self.data).chmod(0o700)
+        for store in "log", "state":  # The node itself has room, so that it goes on serving.
+            (self.data / store).symlink_to(self.make_directory(self.dir / f"{store}-disk"))
         self.configure(0, f'backup = {{to = "{repository}", archive-every = 200ms}}')
         self.start()
         wait_until(lambda: self.status()["backups"]["healthy"], "the backups are healthy")
         # The next backup process finds no room for its temporary files.
         worker, = harness.processes_of(str(self.volume), argument="serve")
         os.kill(worker, signal.SIGSTOP)
-        shutil.rmtree(self.data / "spool")
+        (self.data / "spool").rename(self.volume / "old-spool")  # Deleted files would free their blocks when the process ends.
         self.fill(NOBODY)
         harness.kill_and_wait(worker)
-        self.client.create("/not-archived")
         finding = self.wait_for_finding("backup-failing", "the disk of the data directory is full")
         self.assertNotRegex(json.dumps(finding), "missing|backup init")
         (self.volume / f"filler-{NOBODY}").unlink()
