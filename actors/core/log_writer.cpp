@@ -62,7 +62,7 @@ caf::behavior log_writer::make_behavior() {
       },
       [this](boxed<msg::turn>&) {
         flush_sent_ = false;
-        flush();
+        flush_unless_full();
       },
       [this](boxed<msg::log_read>& m) {
         const auto answer = [what = m->what, to = to_.broadcast](read_result found, zxid_t) {
@@ -127,9 +127,11 @@ caf::behavior log_writer::make_behavior() {
       },
       [this](boxed<msg::tick>&) {
         compact_if_due();
-        if (waiting_.empty() && log_->trim_pending() && !keep_flusher_busy(flush_when::pending)) log_->write({});
-        if (!log_->trim_pending()) stats_.log_base = log_->state().base;
         check_space();
+        if (!flush_sent_) flush_unless_full();
+        const bool is_trim_due = allowed_.may_write_log && waiting_.empty() && log_->trim_pending();
+        if (is_trim_due && !keep_flusher_busy(flush_when::pending)) log_->write({});
+        if (!log_->trim_pending()) stats_.log_base = log_->state().base;
         scrub();
       });
 }
@@ -137,6 +139,14 @@ caf::behavior log_writer::make_behavior() {
 bool log_writer::cleanup(caf::error&& reason, caf::execution_unit* host) {
   reads_.clear();  // They hold inboxes, perhaps our own.
   return isolated_actor::cleanup(std::move(reason), host);
+}
+
+/// A failed write would end the node, whereas one that waits looks like a hanging disk, from which the node returns by itself. An
+/// election may follow a full disk within milliseconds, so its epoch must not go by the last measurement.
+void log_writer::flush_unless_full() {
+  const auto is_append = [](const zab::persist_op& op) { return std::holds_alternative<zab::append_records>(op); };
+  if (takes_part_ && !std::ranges::all_of(waiting_, is_append)) check_space();
+  if (!takes_part_ || allowed_.may_write_log) flush();
 }
 
 void log_writer::flush() {
@@ -294,7 +304,7 @@ void log_writer::compact_if_due() {
 void log_writer::scrub() {
   const auto now = env_.monotonic_us();
   const auto rate = settings_.scrub_bytes;
-  if (!takes_part_ || scrubbing_ || rate == 0 || now - scrubbed_us_ < 1'000'000) return;
+  if (!takes_part_ || !allowed_.may_write_log || scrubbing_ || rate == 0 || now - scrubbed_us_ < 1'000'000) return;
   scrubbed_us_ = now;
   scrubbing_ = true;
   const auto after = std::max(scrubbed_, log_->state().base);
@@ -309,6 +319,7 @@ void log_writer::scrub() {
 }
 
 void log_writer::trim() {
+  if (!allowed_.may_write_log) return;
   const auto bound = allowed_.retains_log_after_snapshot ? std::min(checkpoint_, keep_after_) : checkpoint_;
   const auto archived = allowed_.retains_unarchived_log ? backed_up_ : std::numeric_limits<zxid_t>::max();
   if (const auto upto = marks_.trim(bound, !allowed_.retains_log, archived)) log_->trim(upto);

@@ -131,6 +131,7 @@ disk_allowance disk_budget::decide(const disk_use& use) const {
   disk_allowance out;
   warn(use, out);
   out.shortage.stops_serving = room_for_log(use) < lock_room_bytes(use.on);
+  out.may_write_log = room_for_log(use) >= lock_room_bytes(use.on) / 8;
 
   const auto log_level = level_of(use.on.log, use);
   out.retains_log = log_level == state::ok;

@@ -60,6 +60,8 @@ struct disk_allowance {
   bool retains_log_after_snapshot = true;
   bool retains_unarchived_log = true;
   bool wants_checkpoint = false;  ///< at once, so that the log can be trimmed
+  /// False: writes and trims of the log wait. Even a trim takes new pages first, and a failed write ends the node.
+  bool may_write_log = true;
   /// The pages that the deletes of one checkpoint may touch (persistence/checkpoint/delete_pacer.hpp).
   std::uint64_t delete_bytes = unlimited;
 };

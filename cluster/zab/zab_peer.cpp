@@ -30,7 +30,7 @@ struct zab_peer::impl {
   introductions introducing;
   bool resting = false;  ///< our role ended, and we may not look yet
   std::optional<std::int64_t> rests_until_ms;
-  bool waits_for_space = false;         ///< our role ended because the transaction log has no room for locks
+  bool waits_for_space = false;         ///< the transaction log has no room for locks, so we take no role
   bool stopped = self.settings.fenced;  ///< our data is obsolete: until the process has ended we take no role
   bool has_yielded = false;             ///< no later message may choose another way to give up our data
   std::optional<std::int64_t> state_store_silent_ms;  ///< nothing before its first sign of life
@@ -47,15 +47,14 @@ struct zab_peer::impl {
     self.checkpoint_stalled = state_store_silent_ms > std::max(self.settings.init_timeout_ms, least_timeout_ms);
   }
 
-  /// A node that served without granting locks would be in a state that no ZooKeeper client expects. Only a node that serves is
-  /// stopped, because one that synchronizes may be about to replace its files with a smaller snapshot.
+  /// A node that served without granting locks would be in a state that no ZooKeeper client expects. A node that has just started, or
+  /// that receives a snapshot, goes on, because it may be about to replace its files with smaller ones.
   void watch_disk_space(std::int64_t now_ms, effects& fx) {
-    if (!self.own_health.shortage.stops_serving) {
-      if (std::exchange(waits_for_space, false)) maybe_look(now_ms, fx);
-    } else if (self.role != commit::role::looking) {
-      waits_for_space = true;
-      self.end("the disk of this node is full");
-    }
+    const bool is_installing = self.install.zxid != 0 || self.partial_install.zxid != 0;
+    const bool lacks_space = self.own_health.shortage.stops_serving && self.has_served && !is_installing;
+    const bool has_waited = std::exchange(waits_for_space, lacks_space);
+    if (lacks_space && (leading || learning)) self.end("the disk of this node is full");
+    if (has_waited) maybe_look(now_ms, fx);
   }
 
   /// A warning keeps leadership from being transferred to this node.
@@ -113,10 +112,10 @@ struct zab_peer::impl {
     if (fx.resyncs) has_yielded = true;
   }
 
-  /// For the result of an election. Beside a rival the node rests instead, until that connection ends.
+  /// For the result of an election. Beside a rival or on a full disk the node rests instead, until that has ended.
   bool takes_role(effects& fx) {
     if (stopped) return false;
-    if (introducing.rivals().none()) return true;
+    if (introducing.rivals().none() && !waits_for_space) return true;
     resting = true;
     fx.rest = true;
     return false;

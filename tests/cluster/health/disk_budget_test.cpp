@@ -92,6 +92,11 @@ TEST_CASE("a volume at log/ without free space is healthy again once two thirds 
   CHECK(disk_level(use) == state::critical);
 }
 
+TEST_CASE("a node that has stopped serving still trims its log, unless the trim itself might not fit") {
+  CHECK(usual_budget.decide({.on = volumes::single(one_mib / 2)}).may_write_log);
+  CHECK_FALSE(usual_budget.decide({.on = volumes::single(one_mib / 2 - 1)}).may_write_log);
+}
+
 TEST_CASE("no checkpoint is written with less than 4 MiB of free space and free pages") {
   CHECK(usual_budget.has_room_for_any_checkpoint(volumes::single(one_mib), 3 * one_mib));
   CHECK_FALSE(usual_budget.has_room_for_any_checkpoint(volumes::single(one_mib), 3 * one_mib - 1));

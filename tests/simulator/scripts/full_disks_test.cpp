@@ -46,6 +46,21 @@ SCRIPT("an ensemble without room for locks stops serving, and resumes by itself 
   expect_no_exit(s, {1, 2, 3});
 }
 
+SCRIPT("a follower whose disk fills just before an election does not exit", .voters = 3) {
+  start_with_scaled_disks(s, {1, 2, 3});
+  s.transfer_leadership(1);
+  s.expect_in_sync({1, 2, 3});
+  auto& client = s.open_session(2);
+  // The record is only in the journal, and the next epoch would take it along into the log's file.
+  s.write(client, {"/large"}, std::string(3000, 'x'));
+  s.fill_disks(2);
+  s.kill(1);
+  s.expect_no_service({2, 3});
+  s.free_disks(2);
+  s.expect_znodes({2, 3}, {"/before", "/large"});
+  expect_no_exit(s, {2, 3});
+}
+
 SCRIPT("a standalone node without room for locks stops serving, and resumes by itself", .voters = 1) {
   start_with_scaled_disks(s, 1);
   s.fill_disks(1, unit_bytes);
@@ -74,7 +89,8 @@ SCRIPT("at zero bytes, locks are granted from the free pages of the log until th
   s.expect("the free pages have taken many locks", [&] { return granted >= 20; });
   s.expect_no_service({1, 2});
   s.free_disks({1, 2});
-  s.write(1, "/after");
+  const auto granted_after = s.lock(s.open_session(1), {"/after"});
+  s.expect("locks are granted again", [&] { return granted_after == 1; });
   expect_no_exit(s, {1, 2});
 }
 
