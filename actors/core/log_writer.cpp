@@ -129,7 +129,7 @@ caf::behavior log_writer::make_behavior() {
         compact_if_due();
         check_space();
         if (!flush_sent_) flush_unless_full();
-        const bool is_trim_due = allowed_.may_write_log && waiting_.empty() && log_->trim_pending();
+        const bool is_trim_due = !waits_for_room() && waiting_.empty() && log_->trim_pending();
         if (is_trim_due && !keep_flusher_busy(flush_when::pending)) log_->write({});
         if (!log_->trim_pending()) stats_.log_base = log_->state().base;
         scrub();
@@ -141,12 +141,15 @@ bool log_writer::cleanup(caf::error&& reason, caf::execution_unit* host) {
   return isolated_actor::cleanup(std::move(reason), host);
 }
 
+/// A node that has just started tries all the same. Its journal is empty, so a trim may fit, and make room.
+bool log_writer::waits_for_room() const { return takes_part_ && !allowed_.may_write_log; }
+
 /// A failed write would end the node, whereas one that waits looks like a hanging disk, from which the node returns by itself. An
 /// election may follow a full disk within milliseconds, so its epoch must not go by the last measurement.
 void log_writer::flush_unless_full() {
   const auto is_append = [](const zab::persist_op& op) { return std::holds_alternative<zab::append_records>(op); };
   if (takes_part_ && !std::ranges::all_of(waiting_, is_append)) check_space();
-  if (!takes_part_ || allowed_.may_write_log) flush();
+  if (!waits_for_room()) flush();
 }
 
 void log_writer::flush() {
@@ -304,7 +307,7 @@ void log_writer::compact_if_due() {
 void log_writer::scrub() {
   const auto now = env_.monotonic_us();
   const auto rate = settings_.scrub_bytes;
-  if (!takes_part_ || !allowed_.may_write_log || scrubbing_ || rate == 0 || now - scrubbed_us_ < 1'000'000) return;
+  if (!takes_part_ || waits_for_room() || scrubbing_ || rate == 0 || now - scrubbed_us_ < 1'000'000) return;
   scrubbed_us_ = now;
   scrubbing_ = true;
   const auto after = std::max(scrubbed_, log_->state().base);
@@ -319,7 +322,7 @@ void log_writer::scrub() {
 }
 
 void log_writer::trim() {
-  if (!allowed_.may_write_log) return;
+  if (waits_for_room()) return;
   const auto bound = allowed_.retains_log_after_snapshot ? std::min(checkpoint_, keep_after_) : checkpoint_;
   const auto archived = allowed_.retains_unarchived_log ? backed_up_ : std::numeric_limits<zxid_t>::max();
   if (const auto upto = marks_.trim(bound, !allowed_.retains_log, archived)) log_->trim(upto);

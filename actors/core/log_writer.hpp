@@ -57,6 +57,7 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
     msg::finish_read::answering answer;
   };
 
+  bool waits_for_room() const;
   void flush_unless_full();
   void flush();
   /// Hands work to the flusher if it is free. False: it has none.
