@@ -390,7 +390,8 @@ void zab_peer::tick(std::int64_t now_ms, effects& fx) {
   auto& self = impl_->self;
   impl_->watch_state_store(now_ms);
   self.checkpoints.give_up(now_ms - 2 * self.settings.init_timeout_ms, fx);
-  self.disk.sample(now_ms, self.log.oldest_pending_ms());
+  // A write that waits for space says nothing about the speed of the disk.
+  self.disk.sample(now_ms, impl_->waits_for_space ? std::nullopt : self.log.oldest_pending_ms());
   self.own_health.disk_speed = impl_->disk_speed();
   if (impl_->leading) impl_->leading->tick(now_ms, fx);
   if (impl_->learning) impl_->learning->tick(now_ms, fx);

@@ -35,7 +35,11 @@ void lmdb_log::flush::run() {
 void lmdb_log::flush::commit() {
   const auto txn = env_->begin(table_txn::mode::write);
   writer changes(*txn, env_->file(), next_, batches_rows_);
+  const bool trims = trim_to_ > next_.state.base;
   changes.apply(ops_, trim_to_);
+  // LMDB reuses the pages that a commit has freed only after one more commit. An idle log would otherwise count them as room, and
+  // then fail its next write on a full disk.
+  if (trims) next_.leftovers = true;
   changes.store_journal_mark(mark_);
   txn->commit();
   note_touched(*env_, *touched_, bytes_);
