@@ -17,7 +17,7 @@ import zoo_servers
 from application import GROUP, SESSION_TIMEOUT_MS, Application, wait_for
 from mirror_nodes import MirrorNodes
 from results import CONTROL, MIGRATION, NO_FAULT, RESTARTED, TROUPE, UNAFFECTED
-from servers import DISK_BYTES, MEMORY_MIB, Troupe, close_and_keep_logs, ephemeral_owners, superuser
+from servers import DISK_BYTES, MEMORY_MIB, Measured, Troupe, close_and_keep_logs, ephemeral_owners, superuser
 
 SEQUENTIAL = 2
 FILLER_BYTES = 500_000
@@ -161,6 +161,43 @@ def full_disks(application, work):
 
 def full_memory(application, work):
     return _outage(application, work, _full_memory(application.servers))
+
+
+def _hold_at_zero_bytes(servers: Measured) -> bool:
+    """Another program fills the disks of the leader and a follower at once. Returns whether the servers had a leader at the end."""
+    full = (servers.wait_for_leader(), servers.followers()[0])
+    servers.leave_free(0, *full)
+    try:
+        time.sleep(OUTAGE_S)
+        serves = bool(servers.leader())
+        assert not isinstance(servers, Troupe) or all(map(servers.runs, servers.nodes)), "a node has exited, so it cannot resume by itself"
+    finally:
+        servers.leave_free(DISK_BYTES)
+        servers.up()  # ZooKeeper has exited, and systemd would start it again.
+    return serves
+
+
+def zero_bytes(application: Application, work) -> str | None:
+    """Troupe's transaction log has hardly any free pages, so both kinds of servers stop serving."""
+    return UNAFFECTED if _hold_at_zero_bytes(application.servers) else None
+
+
+def zero_bytes_free_pages(application: Application, work) -> None:
+    """Troupe's transaction log has been trimmed, so the nodes go on serving from its free pages."""
+    servers = application.servers
+    with superuser(servers.connect) as client:
+        for _ in range(100):  # These are enough for a checkpoint.
+            client.set("/", bytes(FILLER_BYTES))
+        written = client.set("/", b"").mzxid
+    servers.leave_free(400 << 20)  # Below twice min-free-space, a node keeps no log for lagging nodes.
+
+    def has_trimmed(node: int) -> bool:
+        metrics = harness.four_letter_word(servers.address(node), "mntr", harness.PATIENCE_S)
+        return int(re.search(r"zk_log_base\s+(\d+)", metrics)[1]) > written - 60
+
+    wait_for(lambda: all(map(has_trimmed, servers.nodes)), "the transaction logs are trimmed")
+    work.wait_for_pieces(2)  # The commits that follow a trim erase its records.
+    assert _hold_at_zero_bytes(servers), "the nodes have stopped serving, although their logs have free pages"
 
 
 def _redirect(zookeeper, troupe):

@@ -17,7 +17,8 @@ NO_FAULT = "no-fault"
 # A stall lasts until the client's next ping, a third of its session timeout of 20 seconds. A busy machine adds less than this.
 STALL_MARGIN_S = 3
 # For each event that the control lacks, its event that does the same to a client.
-COMPARABLE = {"full-memory": "full-disks", "live-migration": "rolling-restart", "way-back": "rolling-restart"}
+COMPARABLE = {"full-memory": "full-disks", "zero-bytes-free-pages": "zero-bytes",
+              "live-migration": "rolling-restart", "way-back": "rolling-restart"}
 # For each harm, the outcomes of the control that are at least as bad.
 EXCUSED_BY = {SESSION_LOST: (SESSION_LOST, RESTARTED), RESTARTED: (RESTARTED,)}
 

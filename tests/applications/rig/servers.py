@@ -85,8 +85,8 @@ class Measured(zoo_servers.ZooServers):
         """Polls seldom, because the four-letter words add to the measured CPU time."""
         return harness.wait_until(condition, f"{type(self).__name__}: {what}", 3 * harness.PATIENCE_S, pause_s=0.7)
 
-    def leave_free(self, free_bytes):
-        for node in self.nodes:
+    def leave_free(self, free_bytes, *nodes):
+        for node in nodes or self.nodes:
             size = shutil.disk_usage(self.data(node)).used + free_bytes
             # A server may have written since, and a tmpfs cannot shrink below its content.
             while subprocess.run(["mount", "-o", f"remount,size={size}", self.data(node)], capture_output=True).returncode != 0:
