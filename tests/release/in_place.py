@@ -89,7 +89,8 @@ class InPlaceTest(MachinesTest):
         for node, host in self.machines.hosts.items():
             self.sh(WORKSTATION, f"ssh {host} 'cat > peer-secret' < peer-secret")
             self.sh(node, install_secret)
-        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), "memory": '"512MiB"'})
+        memory = Runbook("production.md", "Checklist", None, {}).settings("memory")
+        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), **memory})
         self.restart_nodes({"peer-secret-required": None})
         self.assert_checklist_holds()
         drill, = self.lines_of("Restore drills", "backup.md")
