@@ -93,8 +93,8 @@ class Production(MachinesTest):
         self.assertIn("permission", self.machines.run(WORKSTATION, cli("app", "ls /billing")).stdout.lower())
 
     def test_backups_are_encrypted_and_can_be_read_with_the_key_of_the_directory(self):
-        verify = f"troupe backup verify --config-file=prod/nodes/zoo1/node.conf --repository={self.machines.backups}"
-        self.machines.wait_for_output(WORKSTATION, verify, "is intact")
+        self.sh(WORKSTATION, f"cp -r prod/nodes/zoo1 prod/copy && sed -i 's|/backups|{self.machines.backups}|' prod/copy/node.conf")
+        self.machines.wait_for_output(WORKSTATION, "troupe backup verify --config-file=prod/copy/node.conf", "is intact")
         self.assertIn("key", self.machines.run(WORKSTATION, f"troupe backup verify --repository={self.machines.backups}").stdout)
 
     @unittest.skipUnless(PROMETHEUS, "prometheus, of Debian's package of that name, is not here")
