@@ -72,8 +72,7 @@ class FromArchive(InPlaceTest):
 
         brokers = self.brokers()
         self.migrate_back()
-        machines.sh_everywhere(check)
-        self.migrate_in(migrate)
+        self.migrate_in_again(check, migrate)
         self.assertEqual(self.brokers(), brokers)
 
         # Ansible's module `file` follows symbolic links, as -L does.
@@ -88,7 +87,7 @@ class FromArchive(InPlaceTest):
         # ZooKeeper's settings allow no four-letter word that reports findings.
         self.assertIn("whitelist", harness.four_letter_word(machines.address(1), "mntr"))
         self.sh(1, "chmod 0 /backups")
-        machines.wait_for_output(1, "troupe status --strict || echo failed", r"(?s)backup.*\nfailed\n")
+        machines.wait_for_output(1, "troupe status --strict || echo failed", r"(?s)backup-failing.*\nfailed\n")
 
 
 if __name__ == "__main__":

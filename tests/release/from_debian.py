@@ -34,8 +34,7 @@ class FromDebian(InPlaceTest):
 
         self.migrate_back()
         self.reboot("zookeeper")
-        machines.sh_everywhere(check)
-        self.migrate_in(migrate)
+        self.migrate_in_again(check, migrate)
 
         machines.sh_everywhere(f"dpkg --install /packages/zookeeper*.deb && {OLD_AUTOMATION}")
         self.restart_nodes()

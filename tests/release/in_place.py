@@ -49,6 +49,13 @@ class InPlaceTest(MachinesTest):
                 self.machines.wait_for_output(1, "troupe status", "missing: nodes 2 and 3")
         self.assert_serving("troupe")
 
+    def migrate_in_again(self, check, migrate):
+        self.sh(1, "install -d -o troupe -g troupe /backups/second")
+        for node in self.machines.nodes:
+            self.set_keys(node, Runbook("from-zookeeper.md", "In place", None, {}).settings("backup"))
+            self.sh(node, check)
+        self.migrate_in(migrate)
+
     def cancel(self, node):
         self.sh(node, *self.lines_of("Cancel"))
         self.assert_serving("zookeeper")
