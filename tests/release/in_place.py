@@ -49,6 +49,13 @@ class InPlaceTest(MachinesTest):
                 self.machines.wait_for_output(1, "troupe status", "missing: nodes 2 and 3")
         self.assert_serving("troupe")
 
+    def migrate_in_again(self, check, migrate):
+        self.sh(1, "install -d -o troupe -g troupe /backups/second")
+        for node in self.machines.nodes:
+            self.set_keys(node, Runbook("from-zookeeper.md", "In place", None, {}).settings("backup"))
+            self.sh(node, check)
+        self.migrate_in(migrate)
+
     def cancel(self, node):
         self.sh(node, *self.lines_of("Cancel"))
         self.assert_serving("zookeeper")
@@ -89,7 +96,8 @@ class InPlaceTest(MachinesTest):
         for node, host in self.machines.hosts.items():
             self.sh(WORKSTATION, f"ssh {host} 'cat > peer-secret' < peer-secret")
             self.sh(node, install_secret)
-        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), "memory": '"512MiB"'})
+        memory = Runbook("production.md", "Checklist", None, {}).settings("memory")
+        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), **memory})
         self.restart_nodes({"peer-secret-required": None})
         self.assert_checklist_holds()
         drill, = self.lines_of("Restore drills", "backup.md")
