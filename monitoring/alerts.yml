@@ -202,8 +202,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} closed {{ $value | humanize }} connections that exceeded a limit or sent a malformed frame"
           action: "`troupe why` lists their sessions and the reasons. The server log also has the connections without a session."
+      # A short-lived certificate raises the alert only in the last fifth of its lifetime.
       - alert: TroupeCertificateExpiring
-        # A short-lived certificate raises the alert only in the last fifth of its lifetime.
         expr: troupe_certificate_days_left < 14 unless troupe_certificate_expiring == 0
         labels: {severity: warning}
         annotations:
