@@ -68,10 +68,13 @@ std::optional<status::disk_usage> measure_disk_usage(const std::filesystem::path
   for (const auto& entry : std::filesystem::directory_iterator(data_dir)) {
     const auto name = entry.path().filename().string();
     const bool is_store = name == "log" || name == "state";
+    const bool is_set_aside = name.starts_with("damaged") || name.starts_with(persistence::set_aside_prefix);
+    // The node's remaining files are tiny. Anything else that is large, such as a core dump, counts as other files.
+    if (!is_store && !is_set_aside && name != "ballast" && name != "spool") continue;
     const auto bytes = is_store ? store_bytes_on_volume(entry, volume_id) : bytes_on_volume(entry, volume_id);
     own_bytes += bytes;
     if (is_store) (name == "log" ? usage.log_bytes : usage.checkpoint_bytes) = bytes;
-    if (name.starts_with("damaged") || name.starts_with(persistence::set_aside_prefix)) usage.set_aside_bytes += bytes;
+    if (is_set_aside) usage.set_aside_bytes += bytes;
     if (name == "ballast" && bytes != 0) usage.ballast_bytes = persistence::ballast_gain_bytes(data_dir);
   }
   if (!repository.empty()) usage.repository_bytes = repository_bytes_on_volume(repository, volume_id);

@@ -119,7 +119,8 @@ class low_volume {
 
   remedy delete_other_files() const {
     return make_room(
-        "Delete other files and snapshots of the file system until `df` shows available space, or enlarge the disk.");
+        "Delete other files and snapshots of the file system until `df` shows available space, or enlarge the disk. "
+        "If such files are in the data directory, keep the node's own, which docs/data-directory.md lists.");
   }
 
   /// The largest comes first. Those below 1 MiB are left out.

@@ -13,7 +13,7 @@ struct disk_usage {
   std::uint64_t set_aside_bytes = 0;   ///< the folders `damaged*` and `before-*`
   std::uint64_t repository_bytes = 0;  ///< of the backup repository
   std::string repository{};            ///< its directory; empty unless it is on this volume
-  std::uint64_t other_bytes = 0;       ///< everything outside the data directory and the repository
+  std::uint64_t other_bytes = 0;       ///< everything that belongs neither to the node nor to the repository
   std::uint64_t ballast_bytes = 0;     ///< what the node would gain from the removal of its ballast
 };
 

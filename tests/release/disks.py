@@ -112,9 +112,9 @@ class VolumeTest(harness.CommandTest):
         return False
 
     def fill(self, user: int) -> None:
-        """Another program takes every block that this user can get."""
+        """Another program takes every block that this user can get. Its file lies in the data directory, as a core dump would."""
         os.sync()  # ext4 releases the blocks of deleted files only with its next commit.
-        descriptor = os.open(self.volume / f"filler-{user}", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+        descriptor = os.open(self.data / f"filler-{user}", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
         os.seteuid(user)
         try:
             for size in MIB, 4096:
@@ -185,7 +185,7 @@ class FullExt4(VolumeTest):
         (self.data / "ballast").unlink()
         os.sync()
         self.assertEqual(available_bytes(self.volume), 0)
-        (self.volume / "filler-0").unlink()
+        (self.data / "filler-0").unlink()
         self.start()
         self.assertTrue(self.try_write())
 

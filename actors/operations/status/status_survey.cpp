@@ -8,6 +8,7 @@
 #include "base/text.hpp"
 #include "cluster/members/addresses.hpp"
 #include "cluster/status/fresh_reports.hpp"
+#include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 
 namespace troupe::operations {
@@ -28,6 +29,14 @@ std::string no_answer_text(const std::vector<endpoint>& addresses, node_access& 
          "--tls-certificate=FILE";
 }
 
+/// The disk of a stopped node on this machine was measured, so that much is known even if no other node answers.
+std::string full_disk_text(const status::ensemble_view& view) {
+  for (const auto& node : view.nodes)
+    if (const auto found = status::low_disk(view, node))
+      return found->summary + ". Make room on that disk, and start the node. Apart from that, ";
+  return {};
+}
+
 /// Silent client ports do not prove an outage: they may be guessed, closed to this machine, or need another certificate.
 void require_evidence(const status::ensemble_view& view, node_access& access) {
   if (std::ranges::any_of(view.nodes, [](const auto& node) { return node.report.has_value(); })) return;
@@ -46,7 +55,8 @@ void require_evidence(const status::ensemble_view& view, node_access& access) {
     if (std::ranges::count(asked, member.clients) == 0) asked.push_back(member.clients);
   }
   if (running.empty()) return;
-  throw unknown_state(starting + "the state of the ensemble is unknown: " + status::nodes_text(running) +
+  throw unknown_state(full_disk_text(view) + starting +
+                      "the state of the ensemble is unknown: " + status::nodes_text(running) +
                       (running.size() == 1 ? " seems" : " seem") + " to run, but " + no_answer_text(asked, access));
 }
 
