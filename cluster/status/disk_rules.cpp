@@ -56,7 +56,7 @@ class low_volume {
     std::vector<remedy> remedies;
   };
 
-  /// Deletes and new backups need that.
+  /// Deleting znodes and taking a backup need a serving node.
   bool can_serve() const { return node_runs_ && !health_.shortage.stops_serving; }
 
   bool is_at(health::disk_place place) const { return health_.shortage.place == place; }
@@ -187,10 +187,10 @@ bool waits_for_disk_space(const ensemble_view& view, node_id id) {
 }
 
 remedy make_room_and_wait(const std::vector<node_id>& ids) {
-  return {
-      "Make room on the disk of " + nodes_text(ids) + ", as the finding disk-low says. A node then resumes by itself.",
-      "",
-      {action::free_disk_space, ids}};
+  return {"Make room on the disk of " + nodes_text(ids) +
+              ", as the finding disk-low says. Each node resumes by itself when it has room.",
+          "",
+          {action::free_disk_space, ids}};
 }
 
 std::optional<finding> low_disk(const ensemble_view& view, const node_entry& node) {

@@ -20,7 +20,9 @@ namespace {
 std::string hint_of_ballast(const std::filesystem::path& file) {
   struct stat folder {};
   const bool knows_disk = ::stat(file.parent_path().c_str(), &folder) == 0;
-  for (const auto& directory : {file.parent_path(), file.parent_path().parent_path()}) {
+  // A snapshot from the leader is written three levels below the data directory.
+  const auto parent = file.parent_path();
+  for (const auto& directory : {parent, parent.parent_path(), parent.parent_path().parent_path()}) {
     struct stat ballast {};
     if (directory.empty() || ::stat((directory / "ballast").c_str(), &ballast) != 0) continue;
     if (!knows_disk || ballast.st_dev == folder.st_dev) return ballast_hint(directory);

@@ -206,7 +206,7 @@ class FullExt4(VolumeTest):
         harness.kill_and_wait(worker)
         finding = self.wait_for_finding("backup-failing", "the disk of the data directory is full")
         self.assertNotRegex(json.dumps(finding), "missing|backup init")
-        (self.volume / f"filler-{NOBODY}").unlink()
+        (self.data / f"filler-{NOBODY}").unlink()
         wait_until(lambda: self.status()["backups"]["healthy"], "the backups resume", deadline_s=120)
 
 

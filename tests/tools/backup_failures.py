@@ -189,7 +189,7 @@ class DamagedRepository(ScheduledBackups):
         self.restart()
         place = f"--dir={self.ensemble.directory}"
         wait_for_finding(place, "backup-failing")
-        self.assertIn("backups: the repository has those of another ensemble, or of this one before", self.ensemble.tool("status", place))
+        self.assertIn("backups: the repository holds backups of another ensemble, or from before", self.ensemble.tool("status", place))
 
     def test_a_missing_mount_is_not_taken_for_a_new_repository(self):
         self.start()

@@ -53,8 +53,8 @@ bool awaits_migrated_voters(const node_config& config) try {
 /// A node that has exited on a full disk cannot report that itself.
 std::optional<status::full_disk> full_disk_of_stopped_node(const node_config& config) try {
   if (persistence::is_used_by_node(config.data_dir)) return std::nullopt;
-  // A node needs some space even if `min-free-space` is 0.
-  const health::disk_budget budget(std::max(config.min_free_bytes, 16 * health::disk_budget::mib));
+  // A node starts below `min-free-space`, and accepts the deletes that make room. It needs only this much for that.
+  const health::disk_budget budget(16 * health::disk_budget::mib);
   const auto allowance = budget.decide({.on = persistence::measure_volumes(config.data_dir)});
   if (allowance.level != health::state::critical && allowance.shortage.cause != health::disk_shortage::kind::inodes)
     return std::nullopt;
