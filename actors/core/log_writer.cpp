@@ -129,6 +129,7 @@ caf::behavior log_writer::make_behavior() {
         compact_if_due();
         check_space();
         if (!flush_sent_) flush_unless_full();
+        begin_reads();
         const bool is_trim_due = !waits_for_room() && waiting_.empty() && log_->trim_pending();
         if (is_trim_due && !keep_flusher_busy(flush_when::pending)) log_->write({});
         if (!log_->trim_pending()) stats_.log_base = log_->state().base;
@@ -144,8 +145,8 @@ bool log_writer::cleanup(caf::error&& reason, caf::execution_unit* host) {
 /// A node that has just started tries all the same. Its journal is empty, so a trim may fit, and make room.
 bool log_writer::waits_for_room() const { return takes_part_ && !allowed_.may_write_log; }
 
-/// A failed write would end the node, whereas one that waits looks like a hanging disk, from which the node returns by itself. An
-/// election may follow a full disk within milliseconds, so its epoch must not go by the last measurement.
+/// A failed write would end the node, whereas one that waits looks like a hanging disk, from which the node returns by itself. The
+/// disk is measured again before an epoch is written, because an election may follow a full disk within milliseconds.
 void log_writer::flush_unless_full() {
   const auto is_append = [](const zab::persist_op& op) { return std::holds_alternative<zab::append_records>(op); };
   if (takes_part_ && !std::ranges::all_of(waiting_, is_append)) check_space();
@@ -220,7 +221,8 @@ void log_writer::read(wanted_read wanted) {
 
 void log_writer::begin_reads() {
   while (!reader_busy_ && !reads_.empty()) {
-    flush();  // who asks must see what was appended before
+    if (!waiting_.empty() && waits_for_room()) return;  // The read must wait for those writes. Each tick tries again.
+    flush();                                            // who asks must see what was appended before
     // The commit actor needs its limit of deletes before the records that the start has not replayed.
     if (!has_checked_space_) check_space();
     auto next = std::move(reads_.front());
@@ -275,8 +277,8 @@ void log_writer::log_space(const health::disk_use& use) const {
   const bool is_low = allowed_.level == health::state::critical;
   if (is_low)
     spdlog::error(
-        fmt::format("{}, below min-free-space ({} MiB): the disk is nearly full; free space, or this node stops "
-                    "serving when the disk is full",
+        fmt::format("{}, below min-free-space ({} MiB): the disk is nearly full. Free some space. This node "
+                    "stops serving when the disk is full",
                     what, allowed_.reserve_bytes >> 20));
   else
     spdlog::info(fmt::format("{}: the disk has space again", what));

@@ -109,7 +109,9 @@ std::string check_free_space(const std::filesystem::path& directory, std::uint64
   auto text = directory.string() + ": only " + std::to_string(have >> 20) +
               " MiB are free on its disk, but min-free-space is " + std::to_string(min_free >> 20) + " MiB; ";
   if (!has_data) throw storage_error(text + advice(ENOSPC));
-  return text + "the node starts and trims its transaction log; if that is not enough, free some space" +
+  return text +
+         "the node starts and trims its transaction log, unless the disk is full; if that is not enough, free some "
+         "space" +
          ballast_hint(directory);
 }
 
