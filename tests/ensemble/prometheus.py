@@ -35,6 +35,12 @@ class Prometheus(harness.EnsembleTest):
 
     @classmethod
     def setUpClass(cls):
+        # The dashboard has panels for certificates and backups.
+        certificates = tempfile.TemporaryDirectory(prefix="certificates-")
+        cls.addClassCleanup(certificates.cleanup)
+        harness.run("certs", f"--dir={certificates.name}", "127.0.0.1")
+        cls.settings = {"peer-tls-certificate": f'"{certificates.name}/127.0.0.1.pem"', "peer-tls-ca": f'"{certificates.name}/ca.pem"',
+                        "backup": '{to = "../backups"}'}
         super().setUpClass()
         cls.targets = ["127.0.0.1:" + cls.ensemble.setting(node, "http-port") for node in cls.ensemble.nodes]
         cls.directory = pathlib.Path(tempfile.mkdtemp(prefix="prometheus-"))
@@ -85,6 +91,12 @@ class Prometheus(harness.EnsembleTest):
 
     def test_each_query_of_the_dashboard_finds_something(self):
         self.ensemble.wait_for_all()
+        pathlib.Path(self.ensemble.directory, "backups").mkdir()
+        self.ensemble.tool("backup", "init", f"--dir={self.ensemble.directory}")
+        # A healthy ensemble has no findings.
+        follower = self.ensemble.followers()[0]
+        self.ensemble.kill(follower)
+        self.addCleanup(self.ensemble.restart, follower)
         for panel in json.loads((SOURCE / "monitoring" / "dashboard.json").read_text())["panels"]:
             for target in panel["targets"]:
                 query = target["expr"].replace("$job", "troupe").replace("$__rate_interval", "1m")
