@@ -106,17 +106,20 @@ finding returned_to_zookeeper() {
 
 finding migration_unsafe(const ensemble_view& view, const node_report& report) {
   const node_commands node(view, report.id);
-  finding found{
-      "migration-unsafe", severity::warning, report.id,
-      "release 0.8 has migrated " + node_text(report.id) + ": " + joined(report.deployed.migration_risks, "; ")};
+  finding found{"migration-unsafe", severity::warning, report.id,
+                node_text(report.id) + " was migrated by release 0.8, and has these risks: " +
+                    joined(report.deployed.migration_risks, "; ")};
   const auto migrate = "troupe migrate in --zoo-cfg=" + node.config_file();
   const auto check =
       node.can_be_spared() ? node.for_ensemble("status --safe-to-stop=" + std::to_string(report.id)) + " && " : "";
   found.remedies.push_back(
-      {"On one machine at a time, convert the configuration to node.conf, and move the node's files out of ZooKeeper's "
-       "folders. The dry run prints the plan. To keep the transaction log on a disk of its own, add --log-dir=DIR to "
-       "both runs.",
-       migrate + " --dry-run && " + check + node.while_stopped(migrate + " --yes")});
+      {"First read the plan, which names the ports that will close. To keep the transaction log on a disk of its own, "
+       "add --log-dir=DIR.",
+       migrate + " --dry-run"});
+  found.remedies.push_back(
+      {"Then convert the configuration to node.conf, and move the node's files out of ZooKeeper's folders. Do this on "
+       "one machine at a time, and give `migrate in` the options that you have added to the dry run.",
+       check + node.while_stopped(migrate + " --yes")});
   return found;
 }
 

@@ -115,6 +115,15 @@ class MigrateIn(harness.CommandTest):
         self.assertIn("not migrated", self.migrate(1, "--cancel"))
         self.passed = True
 
+    def test_a_cancel_removes_the_marker_of_the_service(self):
+        marker = self.machines_with(*[(1, [b"/a"])] * 3).data(1) / "troupe"
+        elsewhere = f"--set=data-dir={self.dir}/data"
+        self.migrate(1, elsewhere)
+        marker.write_text("Troupe has replaced this server.")
+        self.migrate(1, elsewhere, "--cancel")
+        self.assertIn(f"Import these files into {marker}.", self.migrate(1, "--dry-run"))
+        self.passed = True
+
     def test_a_server_without_transactions_goes_in_only_once_its_folder_is_empty(self):
         folder = self.machines_with(*[(1, [])] * 3).data(1) / "version-2"
         next(folder.glob("log.*")).unlink()

@@ -123,9 +123,10 @@ TEST_CASE("the risks of a machine that release 0.8 has migrated reach its peers,
   s.view.find(2)->deployed = deployed;
   CHECK(decode_report(encode(s.report(2))).deployed.migration_risks == deployed.migration_risks);
   CHECK(s.ids() == names{"migration-unsafe"});
-  CHECK(s.says("node 2: port 8080 is open; it ignores node.conf"));
-  CHECK(s.first().remedies.at(0).command ==
-        "troupe migrate in --zoo-cfg=/etc/troupe/zoo.cfg --dry-run && troupe status --safe-to-stop=2 "
+  CHECK(s.says("node 2 was migrated by release 0.8, and has these risks: port 8080 is open; it ignores node.conf"));
+  CHECK(s.first().remedies.at(0).command == "troupe migrate in --zoo-cfg=/etc/troupe/zoo.cfg --dry-run");
+  CHECK(s.first().remedies.at(1).command ==
+        "troupe status --safe-to-stop=2 "
         "--zoo-cfg=/etc/troupe/zoo.cfg && systemctl stop troupe && troupe migrate in --zoo-cfg=/etc/troupe/zoo.cfg "
         "--yes && "
         "systemctl start troupe");

@@ -243,10 +243,20 @@ migration::remote_way_back way_back_of(const migrate_options& o) {
   return {migration::remote_nodes(std::move(options)), o.zookeeper.tls};
 }
 
+void warn_about_changed_copies(const migration_record& record) {
+  const auto changed = record.changed_copies();
+  if (changed.empty()) return;
+  complain(
+      "ZooKeeper will use its own files, so old passwords and certificates may be valid again. Update its files "
+      "before you start it:");
+  for (const auto& line : changed) complain("  " + line);
+}
+
 /// The node.conf that `troupe migrate in` writes says nothing about ZooKeeper, so its zoo.cfg or the record must.
 void use_replaced_server(const node_source& named, way_back_options& options) {
   const auto record = migration_record::read();
   if (record) options.unit = record->unit;
+  if (record && !options.cancels) warn_about_changed_copies(*record);
   auto zoo_cfg = named.zoo_cfg;
   if (record && !std::filesystem::exists(zoo_cfg)) zoo_cfg = record->zoo_cfg;
   if (!std::filesystem::exists(zoo_cfg)) {

@@ -53,6 +53,14 @@ std::filesystem::path nearest_existing(std::filesystem::path path) {
   return path;
 }
 
+/// The commands follow the first line. They go to stdout, where no prefix keeps them from being pasted.
+void warn_about_dependents(const std::string& text) {
+  const auto end_of_warning = text.find('\n');
+  complain(text.substr(0, end_of_warning));
+  std::cout << text.substr(end_of_warning + 1) << std::endl;
+  complain("then start those units again, because systemd may have stopped them together with ZooKeeper");
+}
+
 class way_in_run {
  public:
   explicit way_in_run(const way_in_options& options);
@@ -277,7 +285,7 @@ void way_in_run::revisit() {
     if (!persistence::read_directory(machine_->node_dir()).has_files_of_a_node())
       complain(machine_->node_dir().string() + " has no data: the node copies it from its peers, or needs a restore");
   } else if (service_->has_new_options()) {
-    std::cout << "This machine is migrated already, but without some of these options.\n";
+    std::cout << "This machine is already migrated. These options change its setup.\n";
     service_->plan_amendment();
     change_service("Apply them now?", placement().changes_anything());
   } else {
@@ -317,7 +325,7 @@ void way_in_run::migrate() {
   // After the dry run ZooKeeper is stopped, and a refusal would only prolong the outage.
   const auto dependents = dependent_units_text(server_.unit);
   if (service_ && o_.consent.is_dry_run && !dependents.empty()) throw usage_error(dependents);
-  if (!dependents.empty()) complain(dependents);
+  if (!dependents.empty()) warn_about_dependents(dependents);
   if (!o_.consent.ask("Migrate this machine now?")) {
     if (service_) print_migration_line(server_, o_);
     return;
@@ -350,6 +358,9 @@ void way_in_run::cancel() {
       << "This node has taken part in no election. The plan: set its data aside, and put ZooKeeper's files back.\n";
   if (!o_.consent.ask("Cancel the migration of this machine?")) return;
   machine_->cancel();
+  // This file says that the service has replaced the server, and leads commands to its node.conf.
+  if (const auto marker = machine_->data_dir() / "troupe"; std::filesystem::is_regular_file(marker))
+    std::filesystem::remove(marker);
   std::cout << "ZooKeeper can start on this machine again. It serves only with a majority of its voters, so cancel on "
                "the other migrated machines too.\n";
   if (service_) std::cout << "Next: " << start_zookeeper_line(server_.unit) << "\n";
@@ -392,7 +403,9 @@ run_command add_migrate_in(CLI::App& migrate) {
                     "leaves the packaged service alone; you start the node yourself");
   command->add_flag("--accept-gaps", o->accepts_gaps, "imports although transactions may be missing");
   command->add_flag("--cancel", o->cancels, "lets ZooKeeper start again, unless this node may have served");
-  command->add_flag("--dry-run", o->consent.is_dry_run, "makes the checks, prints the plan, and changes nothing");
+  command->add_flag(
+      "--dry-run", o->consent.is_dry_run,
+      "makes the checks, prints the plan, and changes nothing.\nIt records ZooKeeper's flags in /var/cache/troupe.");
   command->add_flag("--yes", o->consent.yes, "does not ask for confirmation");
   return [o] { return migrate_in(*o); };
 }

@@ -2,6 +2,7 @@
 
 #include <fstream>
 
+#include "actors/config/configuration_source.hpp"
 #include "actors/config/service_paths.hpp"
 #include "persistence/store/new_file.hpp"
 #include "tools/commands/commands.hpp"
@@ -38,9 +39,14 @@ std::optional<migration_record> migration_record::read() {
                           {lines["directory"].begin(), lines["directory"].end()},
                           lines["unit"].front(),
                           lines["property"],
+                          {},
                           {}};
   for (const auto& line : lines["generated"])
     record.generated[line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);
+  // NAME/PATH: a name has no slash, and the path is absolute.
+  for (const auto& line : lines["copy"])
+    if (const auto slash = line.find('/'); slash != std::string::npos)
+      record.originals[line.substr(0, slash)] = line.substr(slash);
   return record;
 }
 
@@ -48,7 +54,27 @@ void migration_record::write() const {
   record_lines lines{{"zoo-cfg", {zoo_cfg.string()}}, {"unit", {unit}}, {"property", definitions}};
   lines["directory"].assign(directories.begin(), directories.end());
   for (const auto& [key, value] : generated) lines["generated"].push_back(key + "=" + value);
+  for (const auto& [name, original] : originals) lines["copy"].push_back(name + original.string());
   write_record_lines(service_paths::migration_record, lines);
+}
+
+std::vector<std::string> migration_record::changed_copies() const {
+  const std::filesystem::path directory = service_paths::copied_secrets_dir;
+  std::vector<std::string> changed;
+  for (const auto& [name, original] : originals) {
+    auto copy = read_configuration_file(directory / name);
+    if (!copy.error.empty()) continue;
+    // The migration itself has changed the paths of keytabs in a JAAS file.
+    for (const auto& [keytab, former] : originals) {
+      const auto copied = (directory / keytab).string() + '"';
+      const auto restored = former.string() + '"';
+      for (auto at = copy.text.find(copied); at != std::string::npos; at = copy.text.find(copied, at + restored.size()))
+        copy.text.replace(at, copied.size(), restored);
+    }
+    if (copy.text != read_configuration_file(original).text)
+      changed.push_back((directory / name).string() + " differs from " + original.string());
+  }
+  return changed;
 }
 
 }  // namespace troupe::tools

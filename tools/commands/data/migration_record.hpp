@@ -24,9 +24,13 @@ struct migration_record {
   std::vector<std::string> definitions;  ///< NAME=VALUE of its system properties
   /// The keys of node.conf that came from ZooKeeper. A key with another value is the operator's, and outlasts a second migration.
   std::map<std::string, std::string> generated;
+  /// The files in the directory of copied secrets, by name, and the path of each one's original.
+  std::map<std::string, std::filesystem::path> originals;
 
   static std::optional<migration_record> read();
   void write() const;
+  /// One line for each copy that differs from its original.
+  std::vector<std::string> changed_copies() const;
 };
 
 }  // namespace troupe::tools

@@ -75,7 +75,7 @@ void copy_into_unused(const std::filesystem::path& from, const std::filesystem::
   throw;
 }
 
-/// ZooKeeper's automation may have changed the owner through the link of release 0.8. Root's files are not the node's.
+/// ZooKeeper's automation may have changed the owner through the link of release 0.8. Files that root owns keep their owner.
 void take_back_files(const std::filesystem::path& folder, const std::filesystem::path& model) {
   if (!std::filesystem::is_directory(folder) || belongs_to_root(folder, 0)) return;
   persistence::inherit_owner(without_links(folder), model);
@@ -112,6 +112,9 @@ void node_placement::choose_data_dir(const std::filesystem::path& directory) {
   if (directory != present_dir_ && !is_unused_folder(directory) && !is_unused_folder(present_dir_))
     throw usage_error(directory.string() + ": is not empty, so the node's data cannot move there from " +
                       present_dir_.string() + "; empty it, or choose another directory with --set=data-dir=DIR");
+  if (directory != present_dir_ && is_within(without_links(directory), without_links(present_dir_)))
+    throw usage_error("data-dir " + directory.string() + ": is inside the present data directory " +
+                      present_dir_.string() + "; choose a directory outside it");
   data_dir_ = directory;
 }
 

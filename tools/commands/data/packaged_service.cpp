@@ -6,10 +6,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <iostream>
+#include <set>
 #include <sstream>
 #include <system_error>
 
@@ -112,8 +112,14 @@ void packaged_service::copy(const std::filesystem::path& file) {
   // `obstacles` reports a file that root cannot read either.
   if (copies_.contains(file) || !bytes.error.empty()) return;
   auto name = file.filename().string();
-  const auto is_taken = [&](const auto& other) { return other.second.name == name; };
-  while (std::ranges::any_of(copies_, is_taken)) name.insert(0, "other-");
+  // Other keys may still name the copies of an earlier run.
+  const std::filesystem::path directory = service_paths::copied_secrets_dir;
+  std::set<std::filesystem::path> taken;
+  for (const auto& [key, used] : input_files_of(draft_)) taken.insert(without_links(used));
+  for (const auto& keytab : keytabs_of(config_)) taken.insert(without_links(keytab));
+  taken.erase(without_links(file));
+  for (const auto& [original, copied] : copies_) taken.insert(without_links(directory / copied.name));
+  while (taken.contains(without_links(directory / name))) name.insert(0, "other-");
   copies_[file] = {name, bytes.text};
 }
 
@@ -203,7 +209,21 @@ void packaged_service::print_plan() const {
   if (copies_.empty()) return;
   std::cout << "  - Copy these files to " << service_paths::copied_secrets_dir
             << ". From now on, renew certificates and change passwords there:\n";
-  for (const auto& [original, copied] : copies_) std::cout << "      " << original.string() << "\n";
+  const std::filesystem::path directory = service_paths::copied_secrets_dir;
+  for (const auto& [original, copied] : copies_) {
+    std::cout << "      " << original.string();
+    if (copied.name != original.filename()) std::cout << ", as " << copied.name;
+    std::cout << "\n";
+  }
+  for (const auto& [original, copied] : copies_) {
+    const auto present = read_configuration_file(directory / copied.name);
+    if (!present.error.empty() || present.text == copied.content ||
+        present.text == with_copied_keytabs(copied.content, directory))
+      continue;
+    std::cout << "  - Replace " << (directory / copied.name).string() << ", which differs from " << original.string()
+              << ". Its passwords or certificates no longer apply. It is kept as " << copied.name
+              << ".before-migration.\n";
+  }
 }
 
 void packaged_service::write_file(const std::filesystem::path& file, const std::string& text, bool is_public) const {
@@ -215,9 +235,12 @@ void packaged_service::write_file(const std::filesystem::path& file, const std::
     persistence::fail_file(unfinished, "create", errno);
   persistence::write_at(written, unfinished, text, 0);
   persistence::sync_data(written, unfinished);
-  if (const auto before = read_configuration_file(file); before.error.empty() && before.text != text)
-    std::filesystem::copy_file(file, file.string() + ".before-migration",
-                               std::filesystem::copy_options::overwrite_existing);
+  if (const auto before = read_configuration_file(file); before.error.empty() && before.text != text) {
+    // A hard link keeps the owner and the group, so the node can read a file that is moved back.
+    const auto kept = file.string() + ".before-migration";
+    std::filesystem::remove(kept);
+    std::filesystem::create_hard_link(file, kept);
+  }
   std::filesystem::rename(unfinished, file);
   persistence::sync_directory(file.parent_path());
 }
@@ -255,6 +278,8 @@ void packaged_service::install(migration_record record, bool is_private) const {
   const auto draft = with_copies_in(copies);
   write_file(service_paths::node_conf, draft.text(), !is_private && !draft.has_passwords());
   record.generated = draft.generated();
+  // A copy that replaces an earlier one is still compared with ZooKeeper's file.
+  for (const auto& [original, copied] : copies_) record.originals.emplace(copied.name, original);
   record.write();
   remove_service_options();
 }

@@ -1,5 +1,7 @@
 #include "tools/commands/data/service_setup.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <iostream>
 #include <sstream>
@@ -32,6 +34,11 @@ node_config service_config_of(const node_source& source) {
 
 bool has_node_files(const std::filesystem::path& directory) {
   return std::filesystem::is_directory(directory) && persistence::read_directory(directory).has_files_of_a_node();
+}
+
+bool belongs_to(const std::filesystem::path& path, uid_t user) {
+  struct stat found {};
+  return ::stat(path.c_str(), &found) == 0 && found.st_uid == user;
 }
 
 bool is_closed_to_others(const std::filesystem::path& file) {
@@ -118,7 +125,9 @@ std::filesystem::path service_setup::present_dir() const {
   if (earlier_ && !running_.empty())
     if (auto configured = service_config_of(running_).data_dir; !configured.empty()) return configured;
   auto beside = server_.directories.front() / "troupe";
-  if (std::filesystem::is_symlink(beside)) return without_links(beside);
+  // ZooKeeper's user can create this link, and must not choose a folder that root then gives to the service.
+  if (std::filesystem::is_symlink(beside) && (has_node_files(beside) || belongs_to(beside, service_.user())))
+    return without_links(beside);
   if (has_node_files(beside)) return beside;
   return default_data_dir();
 }
@@ -191,10 +200,12 @@ void service_setup::translate(node_conf_draft& draft, const std::filesystem::pat
     losses_.emplace_back(
         "No dry run has seen ZooKeeper running, so its system properties come only from its unit and its files of "
         "variables. If a start script sets others, such as one that demands a login, give them with -D.");
-  if (server_.ports.empty() && config.http_port != 0 && !draft.values.contains("http-port"))
-    losses_.push_back(
-        "The node gets no HTTP port, because no dry run has seen ZooKeeper's admin server. If you need port " +
-        std::to_string(config.http_port) + " on all addresses, add -Dzookeeper.admin.enableServer=true.");
+  if (server_.ports.empty() && config.http_port != 0 && !draft.values.contains("http-port")) {
+    const auto port = std::to_string(config.http_port);
+    losses_.push_back("Port " + port +
+                      (uses_copied_zoo_cfg() ? " will close" : " will close, if ZooKeeper has used it") +
+                      ". To keep it, add --set=http-port=" + port + " --set=http-address=" + config.http_address + ".");
+  }
   definitions_ = definitions;
   is_private_ = is_closed_to_others(zoo_cfg);
 }
@@ -238,13 +249,17 @@ void service_setup::plan_from_copied_zoo_cfg() {
 
 void service_setup::plan_amendment() {
   if (running_.config_file != service_paths::node_conf)
-    throw usage_error("this machine is migrated already, and its service does not read " +
+    throw usage_error("this machine is already migrated, and its service does not read " +
                       std::string(service_paths::node_conf) + ". Make the change in the service's own configuration");
   auto draft = node_conf_draft::read(running_.config_file, earlier_ ? earlier_->generated : node_conf_draft().values);
   draft.set_own(running_.settings);
   draft.set_own(request_.source.settings);
   if (earlier_) definitions_ = earlier_->definitions;
+  if (earlier_) earlier_originals_ = earlier_->originals;
   if (const auto& added = request_.source.definitions; !added.empty()) {
+    if (!std::filesystem::exists(server_.zoo_cfg))
+      throw usage_error("-D needs ZooKeeper's zoo.cfg, which no longer exists. Use --set=KEY=VALUE, or edit " +
+                        std::string(service_paths::node_conf));
     // Only what the new flags change is applied, because the operator and ZooKeeper's automation may have edited both files.
     std::vector<std::string> remarks;
     const auto translation = [&] {
@@ -302,7 +317,8 @@ void service_setup::place_marker() const {
 void service_setup::install() {
   service_.create_home();
   const auto lock = placement_->apply(service_paths::home);
-  service_.install({server_.zoo_cfg, server_.directories, server_.unit, definitions_, {}}, is_private_);
+  service_.install({server_.zoo_cfg, server_.directories, server_.unit, definitions_, {}, earlier_originals_},
+                   is_private_);
   placement_->retire_present_dir();
   place_marker();
 }

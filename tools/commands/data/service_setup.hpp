@@ -2,6 +2,7 @@
 /// The three ways in which `troupe migrate in` arrives at a node.conf, and the plan and the steps that they share.
 
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -64,6 +65,7 @@ class service_setup {
   std::optional<migration_record> earlier_;
   std::optional<node_placement> placement_;
   std::vector<std::string> definitions_;
+  std::map<std::string, std::filesystem::path> earlier_originals_;  ///< of the copies that an amendment keeps
   std::vector<std::string> losses_;
   bool is_private_ = false;
 };

@@ -30,7 +30,7 @@ void print_unmatched_ports(const zookeeper_server& server, const node_config& co
     closed.erase(member.election_port);
   }
   if (!closed.empty())
-    std::cout << "  - ZooKeeper listens on these ports, for example for JMX, and the node will not: "
+    std::cout << "  - These ports of ZooKeeper, such as JMX, will close: "
               << joined(closed, ", ", [](auto port) { return std::to_string(port); }) << ".\n";
 }
 

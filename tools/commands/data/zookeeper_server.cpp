@@ -168,7 +168,7 @@ std::vector<std::string> zookeeper_server::definitions_with(const std::vector<st
       all.push_back(prefix + value);
     else if (std::ranges::none_of(overrides, sets_it))
       complain(name +
-               " is not applied: it widens access, and only a file shows it, whose line ZooKeeper may not have used. "
+               " is not applied. It widens access, and ZooKeeper may not have used it. "
                "To apply it, give it with -D");
   }
   all.insert(all.end(), overrides.begin(), overrides.end());

@@ -67,7 +67,7 @@ std::string dependent_units_text(const std::string& unit) {
   if (names.empty()) return {};
   return "these units depend on " + unit + ": " + joined(names, ", ") +
          ". systemd would stop them together with ZooKeeper, or start ZooKeeper again for them. Remove that dependency "
-         "first, also from the automation that writes these files. This restarts nothing:" +
+         "first, also from the automation that writes these files. Run these lines. They restart no service:" +
          lines;
 }
 

@@ -20,6 +20,7 @@
 #include <fstream>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <thread>
@@ -29,6 +30,7 @@
 #include "actors/config/memory_limit.hpp"
 #include "actors/config/preflight.hpp"
 #include "actors/config/processors.hpp"
+#include "actors/config/service_paths.hpp"
 #include "actors/extension/crash_trap.hpp"
 #include "actors/extension/quarantine.hpp"
 #include "actors/http/server.hpp"
@@ -231,7 +233,19 @@ int run(node_config& config, node_actor_config& caf, const reload_source& source
   return 1;
 }
 
+/// Release 0.8 ran a migrated machine on that file, so a script may still write to it.
+std::optional<std::string> unread_zoo_cfg_warning(const node_source& source) {
+  std::error_code ignored;
+  if (source.config_file != service_paths::node_conf ||
+      !std::filesystem::exists(service_paths::migration_record, ignored) ||
+      !std::filesystem::exists(service_paths::copied_zoo_cfg, ignored))
+    return std::nullopt;
+  return std::string(service_paths::copied_zoo_cfg) + " has no effect, because this node reads only " +
+         service_paths::node_conf + ". Move its settings there, and delete it";
+}
+
 configuration_result load_again(const node_options& options) {
+  if (const auto warning = unread_zoo_cfg_warning(options.source)) spdlog::warn(*warning);
   node_actor_config caf;
   return load_node_source(options.source, caf).loaded;
 }
@@ -245,6 +259,7 @@ int node_command(const node_options& options) {
   configuration_result loaded;
   if (!options.source.empty()) {
     auto translated = load_node_source(options.source, caf);
+    if (const auto warning = unread_zoo_cfg_warning(options.source)) translated.remarks.push_back(*warning);
     for (const auto& remark : translated.remarks)
       options.print_config ? complain(remark) : log_directly(translated.loaded.config, spdlog::level::warn, remark);
     loaded = std::move(translated.loaded);
