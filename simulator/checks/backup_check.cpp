@@ -17,9 +17,9 @@ void backup_check::on_listed(const backup::archive_state& state) {
   const auto end = repository_.end_of_last_log_file();
   if (!state.restorable() || end <= state.archived) return;
   world_.count("gap in the archive found");
-  if (state.failed_verifications == 0)
+  if (state.gaps == 0 && state.failed_verifications == 0)
     world_.breach("backups_current", "the archived log has a gap between " + persistence::zxid_text(state.archived) +
-                                         " and " + persistence::zxid_text(end) + ", and no failure is reported");
+                                         " and " + persistence::zxid_text(end) + ", and it is not reported");
 }
 
 void backup_check::on_test_passed(const backup::contents& tested) {
