@@ -49,9 +49,10 @@ void introductions::on_link_up(node_id peer, effects& fx) const {
 
 void introductions::on_link_down(node_id peer, effects& fx) {
   // The peer may have yielded its tree, and then the ensemble that it announced does not exist any more.
-  if (ran_alone_.test(peer) && self_.log.last() == 0 && self_.members.forget_announcement())
-    fx.members = self_.members.now();
-  ran_alone_.reset(peer);
+  // The announcement of any other ensemble still holds, and its members would not repeat it.
+  const auto own = own_ensembles_.extract(peer);
+  const bool is_announced = !own.empty() && own.mapped() == self_.ensemble().identity.id;
+  if (is_announced && self_.log.last() == 0 && self_.members.forget_announcement()) fx.members = self_.members.now();
   rivals_.reset(peer);
 }
 
@@ -78,7 +79,8 @@ std::optional<own_tree> introductions::tree_for(node_id peer) const {
 
 introductions::outcome introductions::on_notice_of_data(node_id from, const pong& notice, std::int64_t now_ms,
                                                         effects& fx) {
-  ran_alone_.set(from, notice.tree && notice.tree->ensemble_id != 0);
+  own_ensembles_.erase(from);
+  if (notice.tree && notice.tree->ensemble_id != 0) own_ensembles_[from] = notice.tree->ensemble_id;
   if (self_.current_epoch == 0 && self_.log.last() == 0 &&
       !std::exchange(self_.saw_other_data_in, self_.current_epoch).has_value())
     fx.log.push_back("node " + std::to_string(from) + " has data, so this node does not bootstrap an ensemble");

@@ -83,7 +83,8 @@ class introductions {
   peer_state& self_;
   zxid_t announced_ = 0;  ///< The last committed members record, as the peers and the disk know it.
   node_id exposed_stray_ = 0;
-  std::bitset<256> ran_alone_;  ///< the connected peers that have described an ensemble of their own
+  /// For each connected peer that has described an ensemble of its own, the id of that ensemble.
+  std::map<node_id, std::uint64_t> own_ensembles_;
   std::bitset<256> rivals_;
   std::map<node_id, std::int64_t> warned_ms_;
   std::map<node_id, refusal> refused_;

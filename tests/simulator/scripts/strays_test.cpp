@@ -59,3 +59,20 @@ SCRIPT("a node with the data of another ensemble of the same name never makes a 
   s.start(2);
   s.expect_znodes({1, 2}, {"/before"});
 }
+
+SCRIPT("a wiped member rejoins although a follower of its former ensemble of one keeps calling it", .voters = 3) {
+  let_node_2_bootstrap(s);
+  s.list(4, {1, 2, 3, 4});
+  s.disconnect(4, {1, 3});
+  s.start(4);
+  s.expect_service(4);
+  s.stop(2);
+  s.wipe(2);
+  s.start(2);
+  s.expect_log("node 4 announced the members");
+  s.connect(2, 1);
+  s.expect_log("node 1 announced the members");
+  s.pass(1000);
+  s.connect(2, 3);
+  s.expect_in_sync({1, 2, 3});
+}
