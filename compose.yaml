@@ -1,7 +1,7 @@
 # Three nodes on this machine, built from this clone: docker compose up --build -d
 # Clients connect to 127.0.0.1:2181 to 2183, client actors to 3181 to 3183, and the console is at http://127.0.0.1:3681.
 # The nodes' keys are in packaging/container/compose/node.conf.
-# Clients and peers need no password, so the ports are published on loopback only. docs/install.md has the details.
+# Clients and peers need no password, so the ports are published on loopback only. docs/containers.md has the details.
 
 x-node: &node
   image: localhost/troupe:source

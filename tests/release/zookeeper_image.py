@@ -1,4 +1,4 @@
-"""Three containers of ZooKeeper become Troupe and go back by the steps of docs/install.md, while clients keep their locks."""
+"""Three containers of ZooKeeper become Troupe and go back by the steps of docs/containers.md, while clients keep their locks."""
 
 import re
 import socket
@@ -46,7 +46,7 @@ class ZooKeeperImage(engine.DockerTest):
         define(images)
         self.compose("up", "-d")
         wait_for(NODES)
-        manual = runbook.Runbook("install.md", "Return to ZooKeeper's image", None, {"/data": data_dir, "super:PASSWORD": zoo_servers.SUPERUSER})
+        manual = runbook.Runbook("containers.md", "Return to ZooKeeper's image", None, {"/data": data_dir, "super:PASSWORD": zoo_servers.SUPERUSER})
         loop, swap = re.split(r"(?m)^#.*$", manual.block("sh"))
         with kept_locks(self, CONNECT):
             for n in NODES:

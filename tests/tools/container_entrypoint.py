@@ -79,7 +79,7 @@ class EntryPoint(ZooCfgTest):
 
     def test_the_manual_lists_the_variables_of_the_table(self):
         listed = subprocess.check_output([self.entrypoint, "--variables"], env=self.environment(), text=True)
-        self.assertTrue(listed in (harness.SOURCE / "docs/install.md").read_text(), "docs/install.md lacks this table:\n" + listed)
+        self.assertTrue(listed in (harness.SOURCE / "docs/containers.md").read_text(), "docs/containers.md lacks this table:\n" + listed)
 
     def test_services_of_public_compose_files_need_only_another_image_name(self):
         public_services.write_certs(self.dir / "certs")
