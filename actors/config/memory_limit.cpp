@@ -1,5 +1,7 @@
 #include "actors/config/memory_limit.hpp"
 
+#include <sys/sysinfo.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <fstream>
@@ -21,6 +23,13 @@ std::optional<std::size_t> number_in(const fs::path& file) {
   return parse_integer<std::size_t>(word);
 }
 
+/// Returns 0 if the system call is not permitted.
+std::size_t memory_from_sysinfo() {
+  struct sysinfo machine {};
+  return ::sysinfo(&machine) == 0 ? std::size_t{machine.totalram} * machine.mem_unit : 0;
+}
+
+/// /proc/meminfo comes first, because LXCFS shows a container's limit there. systemd's ProcSubset=pid hides the file.
 std::size_t memory_of_machine(const fs::path& root) {
   std::ifstream in(root / "proc/meminfo");
   std::string word;
@@ -30,7 +39,7 @@ std::size_t memory_of_machine(const fs::path& root) {
     in >> kilobytes;
     break;
   }
-  return kilobytes * 1024;
+  return kilobytes != 0 ? kilobytes * 1024 : memory_from_sysinfo();
 }
 
 }  // namespace
@@ -40,7 +49,8 @@ memory_limit find_memory_limit(const fs::path& root) {
   for (const auto& group : cgroups_of("memory", root)) {
     const auto lower_to = [&](const char* file, const char* what) {
       const auto bytes = number_in(group.folder / file);
-      if (bytes && *bytes < least.bytes) least = {*bytes, std::string(what) + " of the cgroup " + group.name};
+      if (bytes && (least.bytes == 0 || *bytes < least.bytes))
+        least = {*bytes, std::string(what) + " of the cgroup " + group.name};
     };
     lower_to(group.version == 2 ? "memory.max" : "memory.limit_in_bytes", "the limit");
     // Above memory.high the kernel does not kill the process, but throttles it so much that it misses its timeouts.

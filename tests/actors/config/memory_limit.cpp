@@ -18,6 +18,15 @@ TEST_CASE("without a cgroup's limit a node may use what the machine has") {
   CHECK(find_memory_limit(root.path).reason == "the machine's limit");
 }
 
+TEST_CASE("without /proc/meminfo the machine's memory and a cgroup's limit are still found") {
+  const fake_root root;
+  std::filesystem::remove(root.path / "proc/meminfo");
+  CHECK(find_memory_limit(root.path).bytes == static_cast<std::size_t>(::sysconf(_SC_PHYS_PAGES) * ::getpagesize()));
+  root.write("proc/self/cgroup", "0::/\n");
+  root.write("sys/fs/cgroup/memory.max", "67108864\n");
+  CHECK(megabytes(root) == 64);
+}
+
 TEST_CASE("the least limit of a cgroup and those above it holds") {
   const fake_root root;
   root.write("proc/self/cgroup", "0::/a/b\n");

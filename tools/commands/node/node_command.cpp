@@ -112,6 +112,12 @@ void fit_memory(node_config& config) {
   if (config.memory_bytes != 0) return;
   const auto limit = find_memory_limit();
   config.memory_bytes = limit.bytes;
+  if (limit.bytes == 0) {
+    spdlog::warn(
+        "memory: the node has no memory limit, because neither /proc/meminfo, sysinfo(2) nor a cgroup reports one; "
+        "set the key `memory`");
+    return;
+  }
   spdlog::info(fmt::format("memory: {} MiB, {}", limit.bytes >> 20, limit.reason));
 }
 
