@@ -1,4 +1,4 @@
-pkg_check_modules(lmdb REQUIRED IMPORTED_TARGET GLOBAL lmdb)
+include(${PROJECT_SOURCE_DIR}/cmake/lmdb.cmake)
 
 # The storage of a node. Each folder is a target, troupe_persistence_<folder>; troupe_persistence is their archive.
 set(libraries troupe_tree troupe_members troupe_health PkgConfig::lmdb)

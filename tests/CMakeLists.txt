@@ -172,16 +172,17 @@ troupe_python_tests(structure structure EXCEPT clang_tidy NOT_SANITIZED registra
 troupe_python_tests(structure applications EXCEPT run)
 
 if(NOT TROUPE_SANITIZE)  # A sanitizer must be the first library of a process.
-  foreach(shim silent_name_server full_kernel)
+  foreach(shim silent_name_server full_kernel lmdb_1_0)
     add_library(${shim} MODULE tools/${shim}.cpp)
     target_link_libraries(${shim} PRIVATE troupe_warnings)
   endforeach()
 endif()
 set(arguments_bench ${CMAKE_CURRENT_BINARY_DIR}/bench)
 set(arguments_blocked_look_up $<TARGET_FILE:silent_name_server>)
+set(arguments_other_lmdb $<TARGET_FILE:lmdb_1_0>)
 set(arguments_surroundings $<TARGET_FILE:silent_name_server> $<TARGET_FILE:full_kernel>)
 # Sanitizers also multiply the memory, and print their own crash reports.
-troupe_python_tests(tools tools NOT_SANITIZED blocked_look_up surroundings recovery_memory crash_message blocked_stderr)
+troupe_python_tests(tools tools NOT_SANITIZED blocked_look_up surroundings recovery_memory crash_message blocked_stderr other_lmdb)
 troupe_test_needs(tools/command_line troupe-simulate)
 troupe_test_needs(tools/every_subcommand troupe-simulate)
 set_tests_properties(tools/backups PROPERTIES COST 100)  # ctest starts the tests with the highest cost first

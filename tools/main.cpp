@@ -1,5 +1,6 @@
 /// The executable `troupe`: reads the command line, hands over to a subcommand, turns what it throws into exit codes.
 
+#include <lmdb.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -17,6 +18,7 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/host_tls_settings.hpp"
 #include "tools/commands/ensemble/cli_command.hpp"
+#include "tools/commands/manual/examples.hpp"
 #include "tools/commands/manual/manual.hpp"
 
 /// The table of subcommands, in the order of the help. ROW(NAME, TASK) stands for the function
@@ -64,7 +66,12 @@ class help_formatter final : public CLI::Formatter {
       return Formatter::make_help(command, name, mode);
     const auto is_usual = [](const CLI::Option* one) { return one->nonpositional() && one->get_group() == "Options"; };
     return make_description(command) + make_usage(command, name) + make_positionals(command) +
-           make_group("Options", false, command->get_options(is_usual)) + "\n";
+           make_group("Options", false, command->get_options(is_usual)) + "\n" + make_footer(command);
+  }
+
+  std::string make_footer(const CLI::App* command) const override {
+    const auto examples = tools::examples_of(*command);
+    return Formatter::make_footer(command) + (examples.empty() ? "" : "Examples:\n" + examples);
   }
 
   /// Each further long name of an option is a former name, which only the manual page lists.
@@ -115,6 +122,21 @@ std::vector<std::string> resolve_subcommands(const CLI::App& program, std::vecto
   return words;
 }
 
+/// Another major release of LMDB reports intact files as invalid, so a node would set its data aside as corrupt. The build checks the
+/// release too (cmake/lmdb.cmake), but the shared library can be replaced afterwards.
+void require_supported_lmdb() {
+  int major = 0;
+  int minor = 0;
+  int patch = 0;
+  mdb_version(&major, &minor, &patch);
+  if (major == MDB_VERSION_MAJOR && minor == MDB_VERSION_MINOR) return;
+  const auto needed = std::to_string(MDB_VERSION_MAJOR) + "." + std::to_string(MDB_VERSION_MINOR);
+  const auto loaded = std::to_string(major) + "." + std::to_string(minor) + "." + std::to_string(patch);
+  throw tools::usage_error("Troupe needs LMDB " + needed + ", but the system has loaded LMDB " + loaded +
+                           ", which has another file format. No data was changed. Install LMDB " + needed +
+                           ", or name the directory of its liblmdb.so in LD_LIBRARY_PATH");
+}
+
 int parse_and_run(int argc, char** argv) {
   CLI::App app{
       "Troupe: a coordination service for ZooKeeper's clients.\n"
@@ -138,6 +160,7 @@ int parse_and_run(int argc, char** argv) {
   } catch (const CLI::ParseError& e) {
     return app.exit(e) == 0 ? 0 : 2;
   }
+  require_supported_lmdb();
   return subcommands.at(app.get_subcommands().front()->get_name())();
 }
 

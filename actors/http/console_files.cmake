@@ -50,7 +50,10 @@ foreach(file lib/codemirror.js addon/edit/matchbrackets.js addon/runmode/runmode
 endforeach()
 troupe_console_find(codemirror_css javascript/codemirror/lib/codemirror.css nodejs/codemirror/lib/codemirror.css)
 troupe_console_find(chart_js javascript/chart.js/chart.min.js nodejs/chart.js/dist/chart.min.js)
-troupe_console_find(diff_js nodejs/diff/lib/index.mjs nodejs/diff/dist/diff.js javascript/diff/diff.js)
+troupe_console_find(diff_js nodejs/diff/lib/index.mjs nodejs/diff/dist/diff.js javascript/diff/diff.js nodejs/diff/libesm/diff/array.js)
+if(diff_js MATCHES "/array\\.js$")
+  troupe_console_find(diff_base_js nodejs/diff/libesm/diff/base.js)
+endif()
 foreach(package IN LISTS console_packages)
   troupe_console_find(console_copyrights doc/${package}/copyright)
 endforeach()
@@ -70,8 +73,11 @@ else()
     troupe_console_file(${name} ${file})
   endforeach()
 
-  # Version 8 of diff has no module in a single file. Its bundle defines a global variable.
-  if(NOT diff_js MATCHES "\\.mjs$")
+  # Version 8 of diff has no module in a single file. Debian ships only its separate modules, of which array.js imports base.js.
+  # Other systems have its bundle, which defines a global variable.
+  if(diff_base_js)
+    troupe_console_file(lib/base.js ${diff_base_js})
+  elseif(NOT diff_js MATCHES "\\.mjs$")
     file(CONFIGURE OUTPUT diff-exports.js CONTENT "export const { diffArrays } = globalThis.Diff;")
     list(APPEND diff_js ${CMAKE_CURRENT_BINARY_DIR}/diff-exports.js)
   endif()

@@ -1,4 +1,4 @@
-"""CMake copes with other versions of the console's libraries, of CAF and of the compiler than those of Debian 12."""
+"""CMake copes with other versions of the console's libraries, of CAF, of LMDB and of the compiler than those of Debian 12."""
 
 import pathlib
 import subprocess
@@ -25,10 +25,13 @@ class LibrarySearch(unittest.TestCase):
         self.write("CMakeLists.txt", f"cmake_minimum_required(VERSION 3.25)\nproject(search NONE)\n{script}\n")
         return self.cmake("-GNinja", "-Bbuild", *options)
 
-    def test_the_console_is_left_out_until_its_last_library_is_found(self):
+    def link_libraries_except_diff(self):
         for folder in "doc", "javascript/codemirror", "javascript/chart.js":
             (self.dir / folder).parent.mkdir(exist_ok=True)
             (self.dir / folder).symlink_to("/usr/share/" + folder)
+
+    def test_the_console_is_left_out_until_its_last_library_is_found(self):
+        self.link_libraries_except_diff()
         source = self.dir / "build/console_files.cpp"
         printed = self.configure(f'include("{ROOT}/actors/http/console_files.cmake")', f"-DTROUPE_JS_DIR={self.dir}")
         self.assertRegex(printed, "(?s)no web console.*nodejs/diff")
@@ -37,6 +40,26 @@ class LibrarySearch(unittest.TestCase):
         self.write("nodejs/diff/dist/diff.js", "// the bundle")
         self.assertNotIn("no web console", self.cmake("--build", "build"))
         self.assertIn("// the bundle\nexport const { diffArrays }", source.read_text())
+
+    def test_the_console_takes_the_separate_modules_of_diff_8(self):
+        self.link_libraries_except_diff()
+        self.write("nodejs/diff/libesm/diff/array.js", "import Diff from './base.js';")
+        self.write("nodejs/diff/libesm/diff/base.js", "export default class Diff {}")
+        printed = self.configure(f'include("{ROOT}/actors/http/console_files.cmake")', f"-DTROUPE_JS_DIR={self.dir}")
+        self.assertNotIn("no web console", printed)
+        source = (self.dir / "build/console_files.cpp").read_text()
+        self.assertRegex(source, r"/console/lib/diff\.js.*import Diff from './base\.js';\n\)~~~")
+        self.assertRegex(source, r"/console/lib/base\.js.*export default class Diff")
+
+    def test_only_lmdb_0_9_is_accepted(self):
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(search NONE)\nfind_package(PkgConfig REQUIRED)\n"
+                   f'include("{ROOT}/cmake/lmdb.cmake")\n')
+        # Both runs use one build directory, as a user does who follows the advice.
+        for version, is_accepted in ("1.0.1", False), ("0.9.33", True):
+            self.write("lib/pkgconfig/lmdb.pc", f"Name: lmdb\nDescription: LMDB\nVersion: {version}\n")
+            done = subprocess.run(["cmake", "-GNinja", "-Bbuild", f"-DCMAKE_PREFIX_PATH={self.dir}"], cwd=self.dir, capture_output=True, text=True)
+            self.assertEqual(done.returncode == 0, is_accepted, done.stderr)
+            self.assertEqual("Troupe needs LMDB 0.9" in done.stderr, not is_accepted, done.stderr)
 
     def test_only_caf_0_17_is_accepted(self):
         script = f'include("{ROOT}/cmake/caf.cmake")\nif(TARGET caf::core)\nmessage("CAF is accepted")\nendif()'

@@ -1,10 +1,22 @@
 import pathlib
 import re
+import shlex
 import subprocess
 import time
 import unittest
 
 import harness
+
+
+def help_of_subcommands(*command):
+    """Yields the words and the help of each subcommand, at every depth."""
+    text = harness.run(*command, "--help")[1]
+    if command:
+        yield command, text
+    # Only the program itself groups its subcommands by task.
+    first_heading = "\nSubcommands:\n" if command else "\nEveryday use:\n"
+    for name in re.findall(r"(?m)^  ([a-z-]+)[ ,]", text.partition(first_heading)[2]):
+        yield from help_of_subcommands(*command, name)
 
 
 class CommandLine(harness.CommandTest):
@@ -19,6 +31,32 @@ class CommandLine(harness.CommandTest):
         out = harness.run("--help")[1]
         self.assertIn("\nEveryday use:\n  cli ", out)
         self.assertNotIn("\nSubcommands:\n", out)
+
+    def test_each_subcommand_has_examples_whose_arguments_it_accepts(self):
+        examples = set()
+        for command, text in help_of_subcommands():
+            found = re.findall(r"(?m)^    troupe (.*)", text.partition("\nExamples:\n")[2])
+            self.assertTrue(found, f"add an example of {command} to tools/commands/manual/examples.cpp")
+            examples.update(found)
+        self.assertTrue(any(example.startswith("member add ") for example in examples))
+        for example in sorted(examples):
+            with self.subTest(example):
+                words = shlex.split(example.partition(" > ")[0].replace("=/", f"={self.dir}/"))
+                # An unknown option keeps the example from running. CLI11 reports it only after all other checks have passed.
+                # The shell reports the first unknown option before its command.
+                if words[0] == "cli":
+                    words.insert(1 + sum(word.startswith("--") for word in words), "--never-run")
+                    refusal = "unknown option --never-run "
+                else:
+                    words.append("--never-run")
+                    refusal = "argument was not expected: --never-run\n"
+                self.assert_refused(harness.run(*words, cwd=self.dir), refusal)
+
+    def test_a_manual_page_has_a_complete_summary_and_the_examples(self):
+        self.assertEqual(harness.run(f"--write-manual={self.dir}")[0], 0)
+        page = (self.dir / "man/man1/troupe-undelete.1").read_text()
+        self.assertRegex(page, r"\.SH NAME\n.*, or before a bad write\n\.SH SYNOPSIS")
+        self.assertRegex(page, r"\.SH EXAMPLES\n\.nf\n.*\n    troupe undelete /app ")
 
     def test_the_reference_of_subcommands_is_current(self):
         committed = (harness.SOURCE / "docs/commands.md").read_text()

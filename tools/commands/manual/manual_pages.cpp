@@ -1,6 +1,8 @@
+#include <algorithm>
 #include <sstream>
 
 #include "actors/config/key_reference.hpp"
+#include "tools/commands/manual/examples.hpp"
 #include "tools/commands/manual/manual.hpp"
 
 namespace troupe::tools {
@@ -29,10 +31,11 @@ std::string heading(const std::string& name, int section, const std::string& wha
          " \"\" \"Troupe " TROUPE_VERSION "\" \"Troupe\"\n.SH NAME\n" + roff(name) + " \\- " + roff(what) + "\n";
 }
 
-/// Up to the first stop or line end: what stands behind a name.
+/// The summary in the section NAME, on one line. A description wraps its lines in the middle of sentences.
 std::string first_sentence(const std::string& text) {
-  const auto end = text.find_first_of(".\n:");
-  return text.substr(0, end);
+  auto sentence = text.substr(0, text.find_first_of(".:;"));
+  std::ranges::replace(sentence, '\n', ' ');
+  return sentence;
 }
 
 std::string spelled(const CLI::Option& option) {
@@ -100,6 +103,7 @@ std::string manual_page(const CLI::App& app, const CLI::App& subcommand) {
   add_options(out, subcommand);
   add_parts(out, subcommand);
   if (!subcommand.get_footer().empty()) out << ".SH MORE\n.nf\n" << roff(subcommand.get_footer()) << ".fi\n";
+  out << ".SH EXAMPLES\n.nf\n" << roff(examples_of(subcommand)) << ".fi\n";
   out << exit_codes << ".SH SEE ALSO\n.BR troupe (1),\n.BR troupe\\-node.conf (5)\n";
   return out.str();
 }

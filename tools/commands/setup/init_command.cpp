@@ -190,12 +190,6 @@ run_command add_init(CLI::App& app) {
   command->add_option("--days", options->days, "validity of the certificates in days (default: 365)")->type_name("N");
   command->add_option("host", request.hosts, "host names or IP addresses by which clients and nodes reach the machines")
       ->type_name("HOST");
-  command->footer(
-      "Examples:\n"
-      "  troupe init --dir=prod zoo1 zoo2 zoo3            a new ensemble\n"
-      "  troupe init --dir=prod zoo4                      adds a machine\n"
-      "  troupe init --dir=prod --repository=/backups     turns on backups\n"
-      "  troupe init --dir=prod                           renews the certificates\n");
   return [options] { return setup::init_command(*options); };
 }
 
