@@ -124,6 +124,11 @@ undelete_plan undelete_history::state_in_repository(const progress& told) const 
                                           .configured_data = request_.configured_data,
                                           .timeline = request_.timeline});
   auto made = operation.plan(told);
+  // The restore has listed the repository again, and the backup worker may have removed a corrupt file meanwhile.
+  const bool has_shrunk = request_.timeline.empty() && !all_.bases.empty() && made.point.zxid < archived();
+  if (made.point.archive_ends_early && has_shrunk && !request_.when.allow_gap)
+    throw archive_gap("the repository has lost the transactions after " + to_hex(made.point.zxid) +
+                      " while this command was running; run it again");
   return {std::nullopt, std::move(made.point), std::move(made.restored)};
 }
 
