@@ -263,7 +263,7 @@ TEST_CASE("the judge sees a wrong answer to each of the rare operations, and orp
   for (auto& kind : all_fault_kinds()) switch_off(o, kind);
   o.rare_operations = true;
   o.closing_bytes = 1;
-  o.faults_ms = 10'000;
+  o.faults_ms = 30'000;
   o.think_us = 10'000;
   const auto right = run(the_stage(), o, keep::trace);
   REQUIRE_MESSAGE(right.good, right.what);
@@ -272,11 +272,12 @@ TEST_CASE("the judge sees a wrong answer to each of the rare operations, and orp
   const auto is_seen = [&](op asked, auto spoil) {
     auto wrong = right.seen;
     std::map<history::call_id, op> calls;
-    for (auto& e : wrong.entries) {
+    const auto is_spoiled = [&](history::entry& e) {
       if (e.what == history::entry::kind::call) calls[e.call] = e.asked.op;
       const bool fits = e.what == history::entry::kind::reply && calls[e.call] == asked && e.got.error == err::ok;
-      if (fits && spoil(e.got)) break;
-    }
+      return fits && spoil(e.got);
+    };
+    REQUIRE_MESSAGE(std::ranges::any_of(wrong.entries, is_spoiled), "the run has no such answer; make it longer");
     return !history::check(wrong).empty();
   };
   const auto one_more = [](history::result& got) {
