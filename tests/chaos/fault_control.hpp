@@ -15,7 +15,7 @@ enum class disk_fault : std::uint64_t {
   sync_stall = 4,   ///< the countdown-th flush takes stall_ms longer, once
   short_write = 5,  ///< the countdown-th write writes half and then the disk fails with EIO: a torn record
   slow_syncs = 6,   ///< each flush takes stall_ms longer, or until the fault is taken back
-  low_space = 7,    ///< statvfs reports one free block, until the fault is taken back
+  low_space = 7,    ///< statvfs reports 32 MiB, which is nearly full but enough to serve, until the fault is taken back
 };
 
 struct fault_control {

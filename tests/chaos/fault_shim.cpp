@@ -201,7 +201,7 @@ int statvfs(const char* path, struct statvfs* to) noexcept {
   ::close(fd);
   auto* control = here().control;
   if (done == 0 && control != nullptr && static_cast<disk_fault>(control->kind.load()) == disk_fault::low_space)
-    to->f_bavail = 1;
+    to->f_bavail = (32U << 20) / to->f_frsize;
   return done;
 }
 
