@@ -151,7 +151,7 @@ class SharedRepository(VolumeTest):
         print(finding["summary"])
         self.assertIn(str(repository), finding["remedies"][0]["text"])
         self.assertNotIn("znodes", json.dumps(finding))
-        self.assertIn("`troupe backup now` first", self.sh("troupe backup prune --keep=1 --config-file=node.conf"))
+        self.assertIn("`troupe backup now`, and then", self.sh("troupe backup prune --keep=1 --config-file=node.conf"))
         self.sh(next(one["command"] for one in finding["remedies"] if one["loses_data"]))
         wait_until(lambda: self.try_write("/busy"), "writes resume")
         self.sh("troupe backup verify --config-file=node.conf")
