@@ -30,7 +30,7 @@ zoo_cfg_result load_zoo_cfg(const std::filesystem::path& file, node_actor_config
 /// The NAME=VALUE in the variables that ZooKeeper's JVM reads, followed by `definitions`, which override them.
 std::vector<std::string> with_environment_definitions(const std::vector<std::string>& definitions);
 
-/// Only the directories, the members and the id, which need neither the system properties nor the key stores.
+/// Loads only the directories, the members and the id. That works without the system properties and the key stores.
 zoo_cfg_result load_zoo_cfg_ensemble(const std::filesystem::path& file);
 
 }  // namespace troupe

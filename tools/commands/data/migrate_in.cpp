@@ -228,7 +228,7 @@ void way_in_run::print_plan() const {
   else
     print_advice_for_own_start(server_, o_.source, config());
   print_unmatched_ports(server_, config());
-  // The entry point of the container image runs this command too, and its user cannot add options.
+  // The advice names an option. A container's entry point gets no advice, because its user cannot add options.
   if (service_ || o_.consent.is_dry_run) placement().print_disk_advice(machine_->data_dir(), machine_->log_dir());
 }
 
