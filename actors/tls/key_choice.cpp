@@ -4,6 +4,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <ctime>
 #include <tuple>
 
 #include "actors/tls/certificates.hpp"
@@ -31,15 +32,18 @@ int present_best_identity(SSL* ssl, void*) {
   return 1;
 }
 
+bool is_valid_now(const X509* certificate) {
+  const auto now = std::time(nullptr);
+  return ASN1_TIME_cmp_time_t(X509_get0_notBefore(certificate), now) <= 0 && now < end_of(certificate);
+}
+
 }  // namespace
 
 const own_identity& best_identity(const identity_list& not_empty, role as) {
   const int purpose = as == role::server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
   return *std::ranges::max_element(not_empty, {}, [&](const own_identity& one) {
     auto* certificate = one.chain.front().get();
-    const bool is_valid =
-        X509_cmp_timeframe(nullptr, X509_get0_notBefore(certificate), X509_get0_notAfter(certificate)) == 0;
-    return std::tuple(X509_check_purpose(certificate, purpose, 0) == 1, is_valid, end_of(certificate));
+    return std::tuple(X509_check_purpose(certificate, purpose, 0) == 1, is_valid_now(certificate), end_of(certificate));
   });
 }
 

@@ -122,12 +122,15 @@ SSL_TICKET_RETURN check_end(SSL*, SSL_SESSION* session, const unsigned char*, st
 /// The same wherever the same authorities are trusted and the same is demanded.
 std::array<unsigned char, SSL_MAX_SID_CTX_LENGTH> terms_of(const SSL_CTX& c, demand of_clients) {
   std::set<std::string> authorities;
-  const auto* known = X509_STORE_get0_objects(SSL_CTX_get_cert_store(&c));
-  for (int i = 0; i < sk_X509_OBJECT_num(known); ++i) {
-    const auto* one = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(known, i));
+  const auto release = [](STACK_OF(X509) * list) { sk_X509_pop_free(list, X509_free); };
+  const std::unique_ptr<STACK_OF(X509), decltype(release)> known(X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(&c)),
+                                                                 release);
+  if (known == nullptr) throw std::runtime_error("OpenSSL is out of memory");
+  for (int i = 0; i < sk_X509_num(known.get()); ++i) {
+    const auto* one = sk_X509_value(known.get(), i);
     std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
     unsigned int size = 0;
-    if (one != nullptr && X509_digest(one, EVP_sha256(), digest.data(), &size) == 1)
+    if (X509_digest(one, EVP_sha256(), digest.data(), &size) == 1)
       authorities.emplace(reinterpret_cast<const char*>(digest.data()), size);
   }
   auto text = std::to_string(static_cast<int>(of_clients));
