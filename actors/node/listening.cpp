@@ -16,6 +16,11 @@ std::string text_of(const io::listener& l) {
   return joined(l.addresses(), " and ", [&](const auto& address) { return endpoint{address, l.port}.text(); });
 }
 
+/// Users of Testcontainers and similar tools wait for ZooKeeper's log line, and some of them also match its HOST/ADDRESS:PORT.
+void log_binding_like_zookeeper(const std::string& host, std::uint16_t port) {
+  spdlog::info("binding to port " + host + "/" + endpoint{host, port}.text() + " has succeeded");
+}
+
 }  // namespace
 
 std::string warning_of_loopback(const node_config& config, const std::vector<std::string>& addresses) {
@@ -44,6 +49,7 @@ std::string warning_of_open_links(const node_config& config, const std::vector<s
 io::listener open_client_port(const node_config& config) {
   auto port = io::listen_on(config.client_address, config.client_port, listen_backlog);
   spdlog::info("listening for clients at " + text_of(port));
+  log_binding_like_zookeeper(config.client_address, port.port);
   return port;
 }
 
@@ -61,6 +67,7 @@ node_ports open_ports(const node_config& config) {
   if (config.secure_client_port != 0) {
     ports.secure_clients = io::listen_on(config.secure_client_address, config.secure_client_port, listen_backlog);
     spdlog::info("listening for TLS clients at " + text_of(ports.secure_clients));
+    log_binding_like_zookeeper(config.secure_client_address, ports.secure_clients.port);
   }
   if (config.actor_port != 0) {
     ports.actors = io::listen_on(config.actor_address, config.actor_port, listen_backlog);
