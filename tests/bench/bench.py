@@ -15,7 +15,7 @@ import servers
 import tables
 import workloads
 
-BESIDE_ZOOKEEPER = ("deployed", "zookeeper", "stale-reads")  # the groups whose second side --against and --without-zookeeper replace
+BESIDE_ZOOKEEPER = ("deployed", "zookeeper", "stale-reads", "failover")  # the groups whose second side --against and --without-zookeeper replace
 COMPARABLE = (*BESIDE_ZOOKEEPER, "instructions")  # the groups that work with --against
 
 
@@ -36,7 +36,7 @@ def arguments():
         "\n\n./dev bench isolation --help: one client's latency during floods and faults"
         "\n./dev bench recovery --help: restarts, joins, backups and restores of large trees"
         "\n./dev bench workloads --help: models of eight applications, with limited memory and bandwidth")
-    parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone instructions)")
+    parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone failover instructions)")
     parser.add_argument("--write", action="store_true",
                         help="update docs/benchmarks.md and tests/bench/results.md; rows that other work disturbed are skipped")
     parser.add_argument("--quick", action="store_true", help="a first look: one run of a second, a hundredth of the sizes")
@@ -48,7 +48,8 @@ def arguments():
     parser.add_argument("--against", metavar="EXECUTABLE", type=os.path.abspath,
                         help="measure another troupe executable in ZooKeeper's place (groups %s)" % ", ".join(COMPARABLE))
     how = parser.parse_args(namespace=How())
-    default = [name for name in (*points.SELECTIONS["headline"], "fill", "alone", "instructions") if how.nodes > 1 or name != "stale-reads"]
+    default = [name for name in (*points.SELECTIONS["headline"], "fill", "alone", "failover", "instructions")
+               if how.nodes > 1 or name not in ("stale-reads", "failover")]
     wanted = []
     for name in how.points or (("zookeeper", "stale-reads", "instructions") if how.against else default):
         if name not in everything and name not in points.SELECTIONS:

@@ -5,6 +5,7 @@ operations), `mb` (resident, all servers) and `others` (the part of the machine 
 tenth."""
 import concurrent.futures
 import functools
+import os
 import time
 
 import backup_points
@@ -87,23 +88,26 @@ def watches(machine, how):
     return {"watches %s" % format(count, ","): ("ms", [runs])}
 
 
-def failover(machine, how):
+def kill_leader_under_writes(ensemble):
     """The leader is killed while 12 sessions write, and comes back after them: what they wrote is read from every node."""
+    leader = ensemble.wait_for_all()
+    os.sync()  # Both sides share a disk, and the write-back of earlier runs would show as a pause.
+    with concurrent.futures.ThreadPoolExecutor() as beside:
+        writes = beside.submit(servers.run, "zkload", "--failover", "--clients", 12, "--seconds", 6, "--gap-ms", 1, ensemble.connect)
+        time.sleep(1.5)
+        ensemble.kill(leader)
+        time.sleep(5)
+        ensemble.start_node(leader)
+    ensemble.wait_for_all()
+    return {"value": writes.result()[0]["longest_gap_ms"]}
+
+
+def failover(machine, how):
     if how.nodes < 3:
         raise servers.Failure("a failover needs at least 3 nodes; raise --nodes")
-    runs = []
-    for _ in range(how.runs):
-        ensemble = machine.troupe()
-        leader = ensemble.wait_for_all()
-        with concurrent.futures.ThreadPoolExecutor() as beside:
-            writes = beside.submit(servers.run, "zkload", "--failover", "--clients", 12, "--seconds", 3, "--gap-ms", 1, ensemble.connect)
-            time.sleep(1.5)
-            ensemble.kill(leader)
-            time.sleep(2)
-            ensemble.start_node(leader)
-        runs.append({"value": writes.result()[0]["longest_gap_ms"]})
-        ensemble.wait_for_all()
-    return {"failover": ("ms", [runs])}
+    ensembles = load_points.warm_ensembles(machine, how)
+    turns = [list(map(kill_leader_under_writes, ensembles)) for _ in range(how.runs)]
+    return {"failover": ("ms", list(zip(*turns)))}
 
 
 def grown(machine, how, size, measure, settings=None):
@@ -192,8 +196,8 @@ GROUPS = {
     "write-limit": {"write-limit": load_points.write_limit},
     "stale-reads": {"stale-reads": load_points.stale_reads},
     "linearizable": {"linearizable": load_points.linearizable},
-    "alone": {"echo-limit": echo_limit, "fsync-limit": fsync_limit, "sessions": sessions, "churn": churn, "watches": watches,
-              "failover": failover},
+    "alone": {"echo-limit": echo_limit, "fsync-limit": fsync_limit, "sessions": sessions, "churn": churn, "watches": watches},
+    "failover": {"failover": failover},
     "tls": {"tls-reads": tls_points.reads, "tls-return": tls_points.come_back},
     "backups": {"backup": backup_points.backup},
     "log-reads": {"subscriber": catch_up_points.subscriber, "learner": catch_up_points.learner},

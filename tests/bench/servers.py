@@ -138,6 +138,11 @@ class ZooKeeper(Servers, ZooKeeperRelease):
     def start_node(self, i):
         self.start(i)
 
+    def wait_for_all(self):
+        """Returns the leader's id, once all servers are in sync."""
+        self.wait_for(lambda: self._are_in_sync(self.nodes), "all servers are in sync")
+        return self.leader()
+
     def enable_tls(self):
         self.tls = TlsPorts(self.directory + "/certs", self.nodes)
         self.kill()

@@ -5,7 +5,7 @@ import statistics
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks.md"
 DEVELOPERS_PAGE = pathlib.Path(__file__).resolve().with_name("results.md")
-IN_THE_MANUAL = {"deployed", "zookeeper", "etcd", "linearizable", "alone"}
+IN_THE_MANUAL = {"deployed", "zookeeper", "etcd", "linearizable", "alone", "failover"}
 NOISE = 0.15
 NOISE_OF_COUNTS = 0.1
 NOISE_OF_SHARES = 2  # percentage points
@@ -14,7 +14,8 @@ MEASURES = ["p50 us", "p99 us", "server CPU s / 100 k", "resident MB"]
 SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": ["during", "without"], "growth": ["whole", "a tenth"],
          "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"],
          "write-limit": ["Troupe", "the limit"], "stale-reads": ["Troupe", "ZooKeeper"], "linearizable": ["linearizable", "default"],
-         "deployed": ["Troupe", "ZooKeeper"], "etcd": ["Troupe", "etcd"], "instructions": ["figure"]}
+         "deployed": ["Troupe", "ZooKeeper"], "etcd": ["Troupe", "etcd"], "instructions": ["figure"],
+         "failover": ["Troupe", "ZooKeeper"]}
 
 
 class Unreadable(Exception):
@@ -124,7 +125,7 @@ def header(group, sides=None):
     if group == "stale-reads":
         return ["write to read", "unit", *sides, "reads"]
     ratio = ["ratio"] if len(sides) > 1 else []
-    measures = {"tls": [], "etcd": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1], "instructions": ["system calls"],
+    measures = {"tls": [], "etcd": [], "failover": [], "migration": [], "backups": MEASURES[:1], "log-reads": MEASURES[:1], "instructions": ["system calls"],
                 "write-limit": MEASURES[:3], "linearizable": MEASURES[:3], "deployed": ["p50 us", "p50 / floor"]}.get(group, MEASURES)
     return ["point", "unit", *sides, *ratio, *measures]
 
