@@ -6,9 +6,8 @@ from kazoo.client import KazooClient
 
 import artifacts
 import harness
-from artifacts import VERSION, run
 from service import ServicePackage
-from systemd_machines import MachinesTest
+from systemd_machines import MachinesTest, make_next_package
 from under_writes import UnderWrites
 
 NODE_CONF = "/etc/troupe/node.conf"
@@ -21,10 +20,7 @@ class DebService(ServicePackage, MachinesTest, UnderWrites):
     def upgrade(self, node=1):
         second = self.machines.share / "second.deb"
         if not second.exists():
-            files = artifacts.scratch()
-            run("dpkg-deb", "--raw-extract", self.machines.share / "troupe.deb", files)
-            run("sed", "-i", f"s/^Version: .*/Version: {VERSION}-2/", files / "DEBIAN/control")
-            run("dpkg-deb", "-Znone", "--build", files, second)
+            make_next_package(second)
         self.sh(node, "apt-get install -y /share/second.deb")
 
     def remove(self):

@@ -55,6 +55,18 @@ def package():
     return os.environ.get("TROUPE_DEB") or artifacts.artifact(f"troupe_{artifacts.VERSION}-1_*.deb")
 
 
+def make_next_package(file, changes_node_conf=False):
+    """Writes a package of the same executable with a higher revision.
+
+    If the package changes node.conf, dpkg has to choose between that file and the one that the user has edited."""
+    files = artifacts.scratch()
+    run("dpkg-deb", "--raw-extract", package(), files)
+    run("sed", "-i", f"s/^Version: .*/Version: {artifacts.VERSION}-2/", files / "DEBIAN/control")
+    if changes_node_conf:
+        run("sed", "-i", "$a ; A comment of the next release.", files / "etc/troupe/node.conf")
+    run("dpkg-deb", "-Znone", "--build", files, file)
+
+
 class Machines(harness.Servers):
     """Machine N has the Nth host name, and `self.nodes` lists these numbers. A method that takes `*nodes` acts on all if it gets none.
 
