@@ -39,9 +39,10 @@ chown -R ops: ~ops
 """
 # The page tells the reader to wait before these commands, or to repeat them. They change nothing.
 REPEATED = re.compile(r"(sudo )?troupe status |promtool query |openssl s_client ")
-# What differs between two runs: times, zxids, names of backups, key ids, measurements, the leader, and what a new release changes.
+# What differs between two runs: times, zxids, names of backups, key ids, measurements, the leader and open sessions.
+# A new release also changes the version and the number of alert rules.
 VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|(?<=notAfter=).*(?= GMT)|(?<=@\[)[\d.]+|0x[0-9a-f]+|\b[0-9a-f]{8}(-[0-9a-f]{16})?\b"
-                     r"|[\d.]+ (ms|s|min|bytes|MiB|GiB)\b|(?<=healthy: node )\d|(?<= )\d+\.\d+\.\d+(?= )|\d+(?= rules found)")
+                     r"|[\d.]+ (ms|s|min|bytes|MiB|GiB)\b|(?<=healthy: node )\d|\d+(?= sessions)|(?<= )\d+\.\d+\.\d+(?= )|\d+(?= rules found)")
 
 Step = collections.namedtuple("Step", "hosts command shown")
 
@@ -78,7 +79,7 @@ class WalkThrough(MachinesTest):
         self.check_that_clients_without_a_certificate_of_the_ca_are_refused()
         self.check_that_another_directory_replaces_no_secret()
 
-        self.follow("Turn off automatic bootstrap")
+        self.follow("Change a setting")
         self.check_the_settings_of_the_running_nodes()
 
         self.follow("Lock the root znode")
@@ -155,7 +156,8 @@ class WalkThrough(MachinesTest):
             done = wait_for_value(run, is_expected, what, show=describe, deadline_s=5 * harness.PATIENCE_S, pause_s=1)
         else:
             done = run()
-            self.assertTrue(is_expected(done), f"{what}\nbut got: {describe(done)}")
+            if not is_expected(done):
+                self.fail(f"{what}\nbut got: {describe(done)}")
         # With this transcript, the page can be updated from a real run.
         print(f"{host}$ {step.command}\n{done.stdout}", end="", flush=True)
         if step.command.startswith("export "):
