@@ -40,7 +40,8 @@ std::string what_is_there(const std::string& path, znodes& nodes) {
 }
 
 std::string who_may(const std::string& path, znodes& nodes) {
-  std::string text = "addauth digest USER:PASSWORD adds an identity";
+  std::string text =
+      "addauth digest USER:PASSWORD adds an identity, and the option --tls-certificate logs in with a certificate";
   for (const auto& place : {path, parent_of(path)}) try {
       const auto entries = joined(nodes.acl(place).first, ", ", [](const auto& entry) {
         return entry.who.scheme + ":" + entry.who.name + ":" + zk::permissions_text(entry.perms);

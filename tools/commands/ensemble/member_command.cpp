@@ -358,8 +358,9 @@ int check_joining_node(const member_options& o) {
   if (own.id == 0) return 0;
   const auto view = view_at(o.where);
   if (!view || view->members.identity.id == 0)
-    throw std::runtime_error("member check: not checked, because " + o.where.servers +
-                             " has reported no ensemble id; retry when it serves");
+    throw std::runtime_error(
+        "member check: not checked, because " + o.where.servers +
+        " has reported no ensemble id; retry when it serves. If that port needs TLS, add --node-tls");
   // A member may still have the id from before a restore, or that of an interrupted bootstrap.
   if (view->members.identity.id == own.id || view->members.find(config.id) != nullptr) return 0;
   std::cout << "different ensembles: " << config.data_dir.string() << " has the data of ensemble " << own.text()
