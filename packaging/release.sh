@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154
 
 artifacts=$PWD/build/release/packages
-image_packages=(bash busybox-static curl netcat-openbsd ca-certificates)
+image_packages=(bash busybox-static curl netcat-openbsd util-linux ca-certificates)
 health_check_packages=(curl netcat-openbsd wget) # of packaging/container/Containerfile
 
 # Sets preset, executable, package_release, parts and source_parts.

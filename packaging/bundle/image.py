@@ -14,8 +14,8 @@ WRITABLE = ["var/lib/troupe", "data", "datalog", "conf"]
 # As in Bitnami's and Confluent's images, the group root may write too. An engine gives that group to a user such as "1001".
 GROUP_WRITABLE = ["backups", "bitnami", "bitnami/zookeeper", "bitnami/zookeeper/data", "var/lib/zookeeper", "var/lib/zookeeper/data",
                   "var/lib/zookeeper/log"]
-# BusyBox's nc lacks options that health checks use.
-PROGRAMS = {"bash": "bash", "busybox": "busybox", "curl": "curl", "nc": "nc.openbsd"}
+# BusyBox's nc lacks options that health checks use, and its setpriv cannot change the user.
+PROGRAMS = {"bash": "bash", "busybox": "busybox", "curl": "curl", "nc": "nc.openbsd", "setpriv": "setpriv"}
 FILES = {
     "etc/passwd": f"root:x:0:0::/:/bin/sh\ntroupe:x:{USER}:{USER}::/var/lib/troupe:/bin/false\n",
     "etc/group": f"root:x:0:\ntroupe:x:{USER}:\n",
@@ -67,16 +67,20 @@ def with_permissions(entry: tarfile.TarInfo) -> tarfile.TarInfo:
     return entry
 
 
-def build(root: Path, work: Path, tag: str, machine: str, to: Path) -> None:
+def build(root: Path, work: Path, version: str, machine: str, to: Path) -> None:
+    """Writes two files into the directory `to`: the image, and its variant that starts as root."""
     context = work / "context"
     context.mkdir()
     with tarfile.open(context / "root.tar", "w") as archive:
         archive.add(root, ".", filter=with_permissions)
     buildah = ["buildah", f"--root={work}/storage", f"--runroot={work}/run", "--storage-driver=vfs"]
     # Only Docker's variant of the format has the health check, and every engine loads it.
-    output(*buildah, "build", "--quiet", "--isolation=chroot", "--pull-never", "--format=docker", f"--tag={tag}",
-           f"--arch={ARCHITECTURES.get(machine, machine)}", f"--file={PACKAGING}/container/Containerfile.minimal", context)
-    output(*buildah, "push", "--quiet", tag, f"docker-archive:{work}/image.tar:{tag}")
-    output(*buildah, "rmi", tag)
-    # Some engines cannot load a compressed file.
-    shutil.move(work / "image.tar", to)
+    options = ["--quiet", "--isolation=chroot", "--pull-never", "--format=docker", f"--arch={ARCHITECTURES.get(machine, machine)}"]
+    tags = {"image": f"troupe:{version}", "root": f"troupe:{version}-root"}
+    output(*buildah, "build", *options, f"--tag={tags['image']}", f"--file={SCRIPTS}/Containerfile.minimal", context)
+    output(*buildah, "build", *options, f"--tag={tags['root']}", f"--file={SCRIPTS}/Containerfile.root", f"--build-arg=IMAGE={tags['image']}", context)
+    for kind, tag in tags.items():
+        output(*buildah, "push", "--quiet", tag, f"docker-archive:{work}/{kind}.tar:{tag}")
+        # Some engines cannot load a compressed file.
+        shutil.move(work / f"{kind}.tar", to / f"troupe-{version}-{kind}-{machine}.tar")
+    output(*buildah, "rmi", "--all")

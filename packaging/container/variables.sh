@@ -5,6 +5,8 @@
 bitnami_guards=(ZOO_{ENABLE_AUTH,ENABLE_QUORUM_AUTH,TLS_CLIENT_ENABLE,TLS_QUORUM_ENABLE})
 # Lines of zoo.cfg that keep what the image's node.conf gives a node.
 former_defaults=()
+# Arguments for the node that follow from the variables, but have no key in zoo.cfg.
+added_arguments=()
 
 # Sets rows to the names in variables.tsv, and the arrays of its columns.
 read_table() {
@@ -360,6 +362,23 @@ take_log_dir() {
   [[ $log_dir = "$data_dir" || ! -e $log_dir/version-2 ]] || has_setting dataLogDir || settings[dataLogDir]=$log_dir
 }
 
+# Files for the other images often have a variable of Bitnami's too. Its recent images read ALLOW_EMPTY_PASSWORD.
+replaces_bitnamis_image() {
+  ! is_any_set ZOO_MY_ID && ! has_confluent_variables || return 1
+  has_bitnami_variables || is_any_set ALLOW_EMPTY_PASSWORD || [ "$data_dir" = "$bitnami_data" ]
+}
+
+# Whether a setting, or one of the flags $1, asks for the admin port.
+asks_for_admin_port() {
+  local key
+  for key in admin.{enableServer,serverPort,serverAddress}; do
+    ! has_setting "$key" || return 0
+  done
+  # Metrics at port 8080 are served by the admin port, at its address.
+  [[ ${settings[metricsProvider.httpPort]:-} != 8080 && ${extra_lines[*]} != *metricsProvider.httpPort=8080* ]] || return 0
+  [[ $1 =~ zookeeper\.admin\.(enableServer|server)|http-(port|address)|console= ]]
+}
+
 # Sets settings, server_lines, extra_lines and listed_servers. The node's arguments follow.
 take_variables() {
   declare -gA settings=([dataDir]=$data_dir)
@@ -370,6 +389,8 @@ take_variables() {
   take_zoo_settings
   take_anonymous_login
   local key default_words='' defaults=(tickTime=2000 initLimit=5 syncLimit=2)
+  # A line of the file would override a system property.
+  local flags="$* ${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
   if has_confluent_variables; then
     take_confluent_settings
     defaults=(tickTime=3000 initLimit=10 syncLimit=5)
@@ -378,8 +399,12 @@ take_variables() {
     # Bitnami's default lacks ruok, but many health checks send it.
     default_words='srvr, mntr, ruok'
   fi
-  # A line of the file would override a system property.
-  local flags="$* ${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+  # Bitnami's recent images do not open the admin port to the network, but health checks for its older images use that port.
+  if replaces_bitnamis_image && ! asks_for_admin_port "$flags"; then
+    defaults+=(admin.serverAddress=127.0.0.1)
+    # On loopback the node would also serve its console, which shows the tree.
+    added_arguments+=(--set=console=false)
+  fi
   defaults+=("4lw.commands.whitelist=$default_words" maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true)
   for key in "${former_defaults[@]}" "${defaults[@]}"; do
     [[ $key != 4lw.* || $flags != *zookeeper.4lw.commands.whitelist* ]] || continue

@@ -36,6 +36,27 @@ has_mounted_node_conf() {
   return 1
 }
 
+# Prints the path $1, or its nearest parent that exists.
+print_nearest_existing() {
+  local nearest=$1
+  until [ -e "$nearest" ]; do nearest=$(dirname "$nearest"); done
+  echo "$nearest"
+}
+
+# Prints the error, with its remedy, for the directory $1 that this user cannot write or create.
+print_write_error() {
+  local nearest problem="user $EUID cannot write to $1"
+  nearest=$(print_nearest_existing "$1")
+  if ! is_mounted "$nearest"; then
+    echo "$problem: mount a volume there that this user owns"
+  elif [[ $(LC_ALL=C touch -c "$nearest" 2>&1) = *Read-only* ]]; then
+    echo "$problem, because $nearest is read-only: mount it for writing"
+  else
+    echo "$problem: run the container as the owner of $nearest (user: \"$(stat -Lc %u "$nearest")\"), or change the owner." \
+      "The image whose tag ends in -root changes the owner itself, unless you set a user"
+  fi
+}
+
 # Prints the dataDir to use: one with a node's data, or else one with ZooKeeper's, or else a mounted one.
 print_data_dir() {
   local mark dir

@@ -88,6 +88,16 @@ class Compose(engine.DockerTest):
         self.up()
         self.assertEqual(self.cli("get /greeting"), "hello")
 
+    def test_the_variant_that_starts_as_root_gives_a_new_host_folder_to_an_unprivileged_node(self):
+        self.copy_from_source(CONTAINERFILE + ".root")
+        manual = runbook.Runbook("containers.md", "The variant that starts as root", None, {"IMAGE=troupe": "IMAGE=localhost/troupe:source"})
+        self.shell(manual.quoted("docker build"))
+        self.write_services({"zoo": {"image": "troupe:root", "volumes": ["./data:/data"]}})
+        self.compose("up", "-d")
+        self.wait_until_healthy("zoo")
+        self.assertEqual(self.user_of_node("zoo"), "1000:1000")
+        self.inside("zoo", "troupe", "status", "--as-started=/data/troupe")
+
     def assert_restores_all_nodes(self):
         harness.wait_until(lambda: "restore test passed" in attempt("exec", self.container("zoo1"), "troupe", "status")[1], "a backup exists")
         self.cli("create /a good")

@@ -63,8 +63,10 @@ def start_daemon():
 
 
 def load_packed_image():
-    docker("load", "--input", artifacts.artifact(f"troupe-{artifacts.VERSION}-image-{artifacts.MACHINE}.tar"))
+    for kind in "image", "root":
+        docker("load", "--input", artifacts.artifact(f"troupe-{artifacts.VERSION}-{kind}-{artifacts.MACHINE}.tar"))
     docker("tag", f"troupe:{artifacts.VERSION}", "troupe")
+    docker("tag", f"troupe:{artifacts.VERSION}-root", "troupe:root")
 
 
 class DockerTest(unittest.TestCase):
@@ -112,6 +114,12 @@ class DockerTest(unittest.TestCase):
 
     def logs(self, service):
         return attempt("logs", self.container(service))[1]
+
+    def user_of_node(self, service):
+        """UID:GID of the container's process that runs a node."""
+        processes = docker("top", self.container(service), "-ww", "-o", "pid,uid,gid,args").splitlines()
+        user, = {":".join(line.split()[1:3]) for line in processes if "troupe node " in line}
+        return user
 
     def passes_health_check(self, service):
         """Runs the container's check now, because the engine waits for an interval first."""

@@ -9,11 +9,17 @@ import artifacts
 import engine
 import harness
 import public_services
+import runbook
 from artifacts import run
 from engine import attempt, docker
 
 CAREFUL = {"read_only": True, "cap_drop": ["ALL"], "security_opt": ["no-new-privileges"]}
+ROOT_CAPABILITIES = ["CHOWN", "DAC_OVERRIDE", "SETGID", "SETUID"]
 SERVER_LINES = " ".join(f"server.{n}=zoo{n}:2888:3888;2181" for n in (1, 2, 3))
+
+
+def owners_in(directory):
+    return {path.lstat().st_uid for path in (directory, *directory.rglob("*"))}
 
 
 def setUpModule():
@@ -50,7 +56,72 @@ class Image(engine.DockerTest):
 
     def test_the_error_for_a_volume_of_another_user_names_its_owner(self):
         os.chown(self.dir, 1001, 1001)
-        self.assertIn('user: "1001"', attempt("run", "--rm", f"--volume={self.dir}:/data", "troupe")[1])
+        for point in "/data", "/var/lib/troupe":
+            self.assertRegex(attempt("run", "--rm", f"--volume={self.dir}:{point}", "troupe")[1], 'user: "1001".*tag ends in -root')
+
+    def test_the_error_for_a_read_only_volume_says_so(self):
+        for image in "troupe", "troupe:root":
+            self.assertIn("/data is read-only", attempt("run", "--rm", f"--volume={self.dir}:/data:ro", image)[1])
+
+    def test_the_manuals_commands_give_a_host_folder_to_the_node(self):
+        script = runbook.Runbook("containers.md", "Permissions", None, {"sudo ": "", "/srv": self.dir, "--name zoo": "--name project-zoo-1"})
+        self.shell(script.block("sh"))
+        self.wait_until_healthy("zoo")
+        self.assertTrue((self.dir / "troupe/identity").exists())
+
+    def test_with_user_0_the_node_runs_as_root_and_no_owner_changes(self):
+        self.start(zoo={"user": "0", "volumes": ["./data:/data"], **CAREFUL})
+        self.wait_until_healthy("zoo")
+        self.assertEqual((self.user_of_node("zoo"), owners_in(self.dir / "data")), ("0:0", {0}))
+
+    def test_the_root_variant_gives_new_folders_of_any_image_to_an_unprivileged_node(self):
+        (self.dir / "zoo.cfg").write_text("dataDir=/srv/zoo\nclientPort=2181\n")
+        for number, (point, variables, more) in enumerate((
+                ("/data", {"ZOO_MY_ID": 1}, []),
+                ("/bitnami", {"ALLOW_ANONYMOUS_LOGIN": "yes"}, []),
+                ("/var/lib/zookeeper/data", {"ZOOKEEPER_CLIENT_PORT": 2181}, []),
+                ("/srv/zoo", {}, ["./zoo.cfg:/conf/zoo.cfg:ro"]),
+                ("/var/lib/troupe", {}, []))):
+            print(point, flush=True)
+            volumes = [f"./data{number}:{point}", f"./backups{number}:/backups", *more]
+            self.start(zoo={"image": "troupe:root", "environment": variables, "volumes": volumes, **CAREFUL, "cap_add": ROOT_CAPABILITIES})
+            self.wait_until_healthy("zoo")
+            self.assertEqual((self.user_of_node("zoo"), owners_in(self.dir / f"backups{number}")), ("1000:1000", {1000}))
+            self.assertEqual(len(list(self.dir.glob(f"data{number}/**/last-start"))), 1)
+            self.assertNotIn("chown", self.logs("zoo"))
+            self.compose("down", "--volumes", "--timeout=0")
+
+    def test_the_root_variant_continues_with_the_data_of_any_user(self):
+        for user, expected in ("10001:10001", "10001:10001"), ("1001", "1001:0"), ("0", "1000:1000"):
+            service = {"volumes": ["data:/bitnami/zookeeper"], "init": True}
+            self.start(zoo={**service, "user": user})
+            self.wait_until_healthy("zoo")
+            self.inside("zoo", "troupe", "cli", "create /a kept")
+            self.start(zoo={**service, "image": "troupe:root"})
+            self.wait_until_healthy("zoo")
+            self.assertEqual(self.user_of_node("zoo"), expected)
+            # Only the node's user may use --as-started, and `docker exec` begins as root.
+            self.inside("zoo", "troupe", "status", "--as-started=/bitnami/zookeeper/data/troupe")
+            self.assertEqual(self.inside("zoo", "troupe", "cli", "get /a"), "kept")
+            self.compose("down", "--volumes", "--timeout=0")
+
+    def test_the_root_variant_has_tls_and_logins_beside_read_only_mounts(self):
+        public_services.write_certs(self.dir / "certs")
+        os.chown(self.dir / "certs/zoo1.p12", 1000, 1000)
+        (self.dir / "certs/zoo1.p12").chmod(0o600)
+        (self.dir / "myid").write_text("1\n")
+        variables = {"ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "ann", "ZOO_SERVER_PASSWORDS": "a", "ZOO_CLIENT_USER": "ann",
+                     "ZOO_CLIENT_PASSWORD": "a", "ZOO_TLS_CLIENT_ENABLE": "yes", "ZOO_TLS_CLIENT_KEYSTORE_FILE": "/certs/zoo1.p12",
+                     "ZOO_TLS_CLIENT_KEYSTORE_PASSWORD": public_services.PASSWORD, "ZOO_TLS_CLIENT_TRUSTSTORE_FILE": "/certs/ca.pem"}
+        self.start(zoo={"image": "troupe:root", "environment": variables, "volumes": ["./data:/data", "./myid:/data/myid:ro", "./certs:/certs:ro"]})
+        self.wait_until_healthy("zoo")
+        self.assertIn("listening for TLS clients", self.logs("zoo"))
+        self.assertIn("'sasl,'ann", self.inside("zoo", "zkCli.sh", "getAcl", "/"))
+
+    def test_the_root_variant_never_runs_the_node_as_root(self):
+        code, output = attempt("run", "--rm", "--cap-drop=ALL", "--tmpfs=/data", "troupe:root", "--print-config")
+        self.assertEqual(code, 2, output)
+        self.assertIn("keep the capabilities", output)
 
     def test_tls_follows_a_mounted_openssl_cnf(self):
         files = artifacts.scratch()
@@ -83,6 +154,14 @@ class Image(engine.DockerTest):
         self.wait_until_healthy("zoo1")
         self.compose("kill", "zoo2", "zoo3")
         harness.wait_until(lambda: not self.passes_health_check("zoo1"), "the node without a quorum is unhealthy")
+
+    def test_the_log_has_zookeepers_line_binding_to_port_in_place_of_any_image(self):
+        styles = {"own": {}, "official": {"ZOO_MY_ID": 1}, "bitnami": {"ALLOW_ANONYMOUS_LOGIN": "yes", "ZOO_TICK_TIME": 2000},
+                  "confluent": {"ZOOKEEPER_CLIENT_PORT": 2181}}
+        self.start(**{name: {"environment": variables} for name, variables in styles.items()})
+        for name in styles:
+            self.wait_until_healthy(name)
+            self.assertIn("binding to port 0.0.0.0/0.0.0.0:2181", self.logs(name))
 
     def test_commands_and_remedies_find_the_node_below_an_init_and_with_another_user(self):
         self.start(zoo={"init": True, "user": "1001", "hostname": "other", "environment": {"ZOO_PORT_NUMBER": 2199, "ZOO_4LW_COMMANDS_WHITELIST": "*"},

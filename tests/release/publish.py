@@ -1,5 +1,6 @@
 """`./dev publish` against Debian's registry on loopback, in a network namespace that has no route out."""
 
+import itertools
 import json
 import os
 import shutil
@@ -63,6 +64,7 @@ class Publish(unittest.TestCase):
         run(*buildah, "config", f"--arch={architecture}", container)
         file = self.packages / f"troupe-{VERSION}-image-{architecture}.tar"
         run(*buildah, "commit", "--format=docker", container, f"docker-archive:{file}")
+        shutil.copy(file, self.packages / f"troupe-{VERSION}-root-{architecture}.tar")
         return file
 
     def publish(self, *arguments):
@@ -88,6 +90,7 @@ class Publish(unittest.TestCase):
         image = LoadedImage(f"docker://{name}")
         packed = artifacts.artifact(f"troupe-{VERSION}-image-{MACHINE}.tar")
         self.assertEqual(f"{image.id}.json", json.loads(run("tar", "xOf", packed, "manifest.json"))[0]["Config"])
+        self.assertEqual([image.config["User"], LoadedImage(f"docker://{name}-root").config["User"]], ["10001:10001", "0:0"])
 
     def test_one_tag_has_each_architecture_of_this_version(self):
         self.start_registry(secure=False)
@@ -96,8 +99,8 @@ class Publish(unittest.TestCase):
             self.add_stand_in(architecture)
         self.assertIn("for amd64, arm64.", self.publish(self.host, "--plain-http", f"--charts={self.host}/other"))
         name = self.image_of(f"{self.host}/other", "--plain-http")
-        for architecture in "amd64", "arm64":
-            image = LoadedImage("--tls-verify=false", f"--arch={architecture}", f"docker://{name}")
+        for architecture, suffix in itertools.product(("amd64", "arm64"), ("", "-root")):
+            image = LoadedImage("--tls-verify=false", f"--arch={architecture}", f"docker://{name}{suffix}")
             self.assertEqual((image.files / "architecture").read_text(), architecture)
 
     def test_a_missing_login_is_reported_and_the_command_can_be_repeated(self):
@@ -123,10 +126,14 @@ class Publish(unittest.TestCase):
         self.assert_refused(r"HTTP response to HTTPS client\s+The push of", self.host)
         self.assert_refused("would replace the image", *target, f"--charts={self.host}/")
         second = shutil.copy(image, self.packages / f"troupe-{VERSION}-image-copy.tar")
+        self.assert_refused("root-copy.tar is missing", *target)
+        shutil.copy(image, self.packages / f"troupe-{VERSION}-root-copy.tar")
         self.assert_refused("the same architecture", *target)
         os.truncate(second, 1000)
         self.assert_refused("copy.tar cannot be used", *target)
         second.unlink()
+        os.truncate(self.packages / f"troupe-{VERSION}-root-amd64.tar", 1000)
+        self.assert_refused("root-amd64.tar cannot be used", *target)
         os.truncate(self.packages / CHART, 1000)
         self.assert_refused("tgz cannot be used", *target)
         (self.packages / CHART).unlink()

@@ -13,7 +13,7 @@ from loaded_image import LoadedImage
 
 PRODUCT = ["base", "schema", "cluster", "persistence", "actors", "tools", "include"]
 CONSOLE = {"libjs-chart.js", "libjs-codemirror", "node-diff"}
-PROGRAMS = {"bash", "busybox-static", "curl", "netcat-openbsd", "ca-certificates"}
+PROGRAMS = {"bash", "busybox-static", "curl", "netcat-openbsd", "util-linux", "ca-certificates"}
 
 
 def scan(*arguments):

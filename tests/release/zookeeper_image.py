@@ -3,6 +3,8 @@
 import re
 import socket
 
+import yaml
+
 import artifacts
 import engine
 import harness
@@ -77,6 +79,31 @@ class ZooKeeperImage(engine.DockerTest):
             return {"environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": SERVER_LINES, "JVMFLAGS": FLAGS, "ZOO_SYNC_LIMIT": 5},
                     "volumes": [f"data{n}:/data", f"log{n}:/datalog"]}
         self.go_in_and_back("/data", service, lambda n: {**service(n), "user": "1000"})
+
+    def test_the_root_variant_needs_no_user_on_the_host_folders_of_the_official_image(self):
+        def service(n):
+            return {"environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": SERVER_LINES, "JVMFLAGS": FLAGS, "ZOO_SYNC_LIMIT": 5},
+                    "volumes": [f"./data{n}:/data", f"./log{n}:/datalog"]}
+        self.go_in_and_back("/data", service, lambda n: {**service(n), "image": "troupe:root"})
+
+    def test_the_anonymous_volumes_of_a_single_server_are_kept_by_name(self):
+        service = {"environment": {"ZOO_MY_ID": 1, "ZOO_SERVERS": "server.1=localhost:2888:3888;2181"}, "ports": ["127.0.0.1:2181:2181"]}
+        server = harness.External("127.0.0.1:2181")
+        self.write_services({"zoo1": {**service, "image": "zookeeper"}})
+        self.compose("up", "-d")
+        server.wait_for_all()
+        self.assertEqual(harness.run("cli", "-server", "127.0.0.1:2181", "create /a by-zookeeper")[0], 0)
+        manual = runbook.Runbook("containers.md", "Keep anonymous volumes", None, {"CONTAINER": self.container("zoo1")})
+        names = dict(line.split() for line in self.shell(manual.block("sh")).splitlines() if line)
+        manual.ours = {"NAME_AT_DATA": names["/data"], "NAME_AT_DATALOG": names["/datalog"]}
+        file = yaml.safe_load(manual.block("yaml"))
+        file["services"]["zoo1"].update(service)
+        (self.dir / "compose.yaml").write_text(yaml.safe_dump(file))
+        for _ in range(2):
+            self.compose("up", "-d")
+            self.wait_until_healthy("zoo1")
+            self.assertEqual(self.inside("zoo1", "troupe", "cli", "get /a"), "by-zookeeper")
+            self.compose("down")
 
     def test_with_those_of_bitnamis_image(self):
         # Bitnami's ZooKeeper has its transaction log beside the snapshots.

@@ -3,6 +3,7 @@
 #   servers  their number, if not 1; {n} stands for a server's id
 #   config   lines that `troupe node --print-config` must have
 #   needs    the part of the error that says what else than the image's name must change
+# The image troupe:root is the variant that starts as root.
 
 bitnami-anonymous:
   environment: {ALLOW_ANONYMOUS_LOGIN: "yes"}
@@ -112,6 +113,18 @@ official-volumes:
   environment: {ZOO_4LW_COMMANDS_WHITELIST: "mntr,conf,ruok"}
   volumes: ["data{n}:/data", "log{n}:/datalog"]
   config: ['data-dir = "/data/troupe"']
+official-new-host-folders:
+  image: troupe:root
+  environment: {ZOOKEEPER_CLIENT_PORT: "2181", ZOOKEEPER_TICK_TIME: "2000"}
+  volumes: ["./demo/zookeeper/data:/data", "./demo/zookeeper/datalog:/datalog"]
+  config: ['data-dir = "/data/troupe"']
+official-ensemble-in-memory:
+  servers: 3
+  image: troupe:root
+  environment: {ZOO_MY_ID: "{n}", ZOO_TICK_TIME: "500", JVMFLAGS: -Dzookeeper.forceSync=no,
+                ZOO_SERVERS: "server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181"}
+  tmpfs: [/data, /datalog]
+  config: ['data-dir = "/data/troupe"', tick = 500ms]
 official-any-address:
   environment: {ZOO_MY_ID: "1", ZOO_SERVERS: "server.1=0.0.0.0:2888:3888;2181"}
   config: [client-port = 2181]

@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import struct
 import subprocess
 
@@ -85,7 +86,8 @@ class EntryPoint(ZooCfgTest):
         public_services.write_certs(self.dir / "certs")
         for name, services, own in public_services.cases(self.dir / "certs"):
             with self.subTest(name):
-                self.mount(*(volume.split(":/")[1] for volume in services["zoo1"].get("volumes", ())))
+                self.mount(*(volume.split(":/")[1] for volume in services["zoo1"].get("volumes", ())),
+                           *(point[1:] for point in services["zoo1"].get("tmpfs", ())))
                 code, out, err = self.dry_run(**services["zoo1"]["environment"])
                 self.assertNotIn(public_services.PASSWORD, err)
                 if "needs" in own:
@@ -122,6 +124,31 @@ class EntryPoint(ZooCfgTest):
             self.assertIn(line, lines)
         for asked in {"ZOO_ENABLE_ADMIN_SERVER": "yes"}, {"ZOO_ADMIN_SERVER_PORT_NUMBER": "8080"}:
             self.assertIn("http-port = 8080", self.dry_run(**asked)[1].splitlines())
+
+    def test_in_place_of_bitnamis_image_the_admin_port_is_on_loopback_unless_it_is_asked_for(self):
+        bitnami = {"ALLOW_ANONYMOUS_LOGIN": "yes", "ZOO_TICK_TIME": "2000"}
+        metrics = {**bitnami, "ZOO_ENABLE_PROMETHEUS_METRICS": "yes"}
+        for variables, address in ((bitnami, "127.0.0.1"),
+                                   (metrics, "127.0.0.1"),
+                                   ({"ALLOW_EMPTY_PASSWORD": "yes", "ZOO_TICK_TIME": "2000"}, "127.0.0.1"),
+                                   ({**bitnami, "ZOO_ENABLE_ADMIN_SERVER": "yes", "ZOO_ADMIN_SERVER_ADDRESS": "127.0.0.2"}, "127.0.0.2"),
+                                   ({**bitnami, "ZOO_ADMIN_SERVER_ADDRESS": "0.0.0.0"}, "0.0.0.0"),
+                                   ({**bitnami, "ZOO_ENABLE_ADMIN_SERVER": "yes"}, "0.0.0.0"),
+                                   ({**bitnami, "ZOO_ADMIN_SERVER_PORT_NUMBER": "8080"}, "0.0.0.0"),
+                                   ({**bitnami, "JVMFLAGS": "-Dzookeeper.admin.serverPort=8080"}, "0.0.0.0"),
+                                   ({**metrics, "ZOO_PROMETHEUS_METRICS_PORT_NUMBER": "8080"}, "0.0.0.0"),
+                                   ({**bitnami, "ZOO_MY_ID": "1"}, "0.0.0.0")):
+            with self.subTest(variables):
+                lines = self.printed(variables)
+                self.assertIn("http-port = 8080", lines)
+                self.assertIn(f'http-address = "{address}"', lines)
+                self.assertEqual("console = false" in lines, address == "127.0.0.1")
+
+    def test_a_client_can_connect_once_the_log_has_zookeepers_line_binding_to_port(self):
+        port = harness.free_ports(1)
+        node = self.launch([self.entrypoint], self.variables(ZOO_PORT=str(port), ZOO_CFG_EXTRA="clientPortAddress=127.0.0.1"))
+        harness.wait_until(lambda: f"binding to port 127.0.0.1/127.0.0.1:{port}" in node.log.read_text(), "the log has ZooKeeper's line")
+        socket.create_connection(("127.0.0.1", port)).close()
 
     def test_an_invalid_number_is_still_ignored_with_a_warning(self):
         for others in {}, {"ZOO_TICK_TIME": "2000"}:
