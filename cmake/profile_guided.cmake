@@ -20,6 +20,7 @@ foreach(target IN LISTS node_targets installed_targets)
   target_compile_options(${target} PRIVATE -w -fno-plt)
   if(TROUPE_PROFILE STREQUAL generate)
     target_compile_options(${target} PRIVATE -fprofile-generate -fprofile-update=prefer-atomic)
+    target_link_options(${target} INTERFACE -fprofile-generate)  # The load generator of the training links one of these archives.
   elseif(TROUPE_PROFILE STREQUAL use)
     # Partial training: functions that the training does not reach are optimized as usual, not for size.
     target_compile_options(${target} PRIVATE -fprofile-use -fprofile-partial-training -fprofile-correction)
