@@ -5,8 +5,6 @@
 bitnami_guards=(ZOO_{ENABLE_AUTH,ENABLE_QUORUM_AUTH,TLS_CLIENT_ENABLE,TLS_QUORUM_ENABLE})
 # Lines of zoo.cfg that keep what the image's node.conf gives a node.
 former_defaults=()
-# Arguments for the node that follow from the variables, but have no key in zoo.cfg.
-added_arguments=()
 
 # Sets rows to the names in variables.tsv, and the arrays of its columns.
 read_table() {
@@ -368,15 +366,15 @@ replaces_bitnamis_image() {
   has_bitnami_variables || is_any_set ALLOW_EMPTY_PASSWORD || [ "$data_dir" = "$bitnami_data" ]
 }
 
-# Whether a setting, or one of the flags $1, asks for the admin port.
-asks_for_admin_port() {
+# Whether a setting, or one of the flags $1, says whether or where the admin port listens.
+configures_admin_port() {
   local key
   for key in admin.{enableServer,serverPort,serverAddress}; do
     ! has_setting "$key" || return 0
   done
   # Metrics at port 8080 are served by the admin port, at its address.
   [[ ${settings[metricsProvider.httpPort]:-} != 8080 && ${extra_lines[*]} != *metricsProvider.httpPort=8080* ]] || return 0
-  [[ $1 =~ zookeeper\.admin\.(enableServer|server)|http-(port|address)|console= ]]
+  [[ $1 =~ zookeeper\.admin\.(enableServer|server)|http-(port|address) ]]
 }
 
 # Sets settings, server_lines, extra_lines and listed_servers. The node's arguments follow.
@@ -399,11 +397,9 @@ take_variables() {
     # Bitnami's default lacks ruok, but many health checks send it.
     default_words='srvr, mntr, ruok'
   fi
-  # Bitnami's recent images do not open the admin port to the network, but health checks for its older images use that port.
-  if replaces_bitnamis_image && ! asks_for_admin_port "$flags"; then
-    defaults+=(admin.serverAddress=127.0.0.1)
-    # On loopback the node would also serve its console, which shows the tree.
-    added_arguments+=(--set=console=false)
+  # The port stays open, because set-ups for Bitnami's older images and for earlier releases of Troupe publish it without any variable.
+  if replaces_bitnamis_image && ! configures_admin_port "$flags"; then
+    warn "the admin port 8080 is open at all addresses and lists the clients' connections without a login, whereas Bitnami's recent images keep it closed. Set ZOO_ENABLE_ADMIN_SERVER=no to close it, or ZOO_ENABLE_ADMIN_SERVER=yes to keep it"
   fi
   defaults+=("4lw.commands.whitelist=$default_words" maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true)
   for key in "${former_defaults[@]}" "${defaults[@]}"; do

@@ -18,6 +18,7 @@ from zookeeper_node import ZooCfgTest
 
 SCRIPTS = harness.SOURCE / "packaging/container"
 IMAGE_PATH = re.compile(r"(?<![\w/*}])/((var/lib|etc/troupe|opt/bitnami|bitnami|data|datalog|conf|proc|dev/shm)\b|dev/\*)")
+ADMIN_PORT_WARNING = re.compile(r"troupe: the admin port 8080 is open at all addresses.*\n")
 OWN, BITNAMI, CONFLUENT = "var/lib/troupe", "bitnami/zookeeper/data", "var/lib/zookeeper/data"
 
 
@@ -55,10 +56,15 @@ class EntryPoint(ZooCfgTest):
     def variables(self, server=1, **more):
         return self.environment(ZOO_DATA_DIR=str(self.dir / OWN / f"data-{server}"), ZOO_ADMINSERVER_ENABLED="false", **more)
 
-    def dry_run(self, *arguments, **variables):
+    def dry_run_with_all_warnings(self, *arguments, **variables):
         done = subprocess.run([self.entrypoint, "--print-config", *arguments], env=self.environment(**variables), capture_output=True,
                               text=True, stdin=subprocess.DEVNULL)
         return done.returncode, done.stdout, done.stderr
+
+    def dry_run(self, *arguments, **variables):
+        """Leaves out the warning that nearly every set-up for Bitnami's image gets, and that has a test of its own."""
+        code, out, err = self.dry_run_with_all_warnings(*arguments, **variables)
+        return code, out, ADMIN_PORT_WARNING.sub("", err)
 
     def printed(self, variables, *arguments):
         code, out, err = self.dry_run(*arguments, **variables)
@@ -125,24 +131,25 @@ class EntryPoint(ZooCfgTest):
         for asked in {"ZOO_ENABLE_ADMIN_SERVER": "yes"}, {"ZOO_ADMIN_SERVER_PORT_NUMBER": "8080"}:
             self.assertIn("http-port = 8080", self.dry_run(**asked)[1].splitlines())
 
-    def test_in_place_of_bitnamis_image_the_admin_port_is_on_loopback_unless_it_is_asked_for(self):
+    def test_in_place_of_bitnamis_image_the_open_admin_port_draws_a_warning_until_it_is_configured(self):
         bitnami = {"ALLOW_ANONYMOUS_LOGIN": "yes", "ZOO_TICK_TIME": "2000"}
         metrics = {**bitnami, "ZOO_ENABLE_PROMETHEUS_METRICS": "yes"}
-        for variables, address in ((bitnami, "127.0.0.1"),
-                                   (metrics, "127.0.0.1"),
-                                   ({"ALLOW_EMPTY_PASSWORD": "yes", "ZOO_TICK_TIME": "2000"}, "127.0.0.1"),
-                                   ({**bitnami, "ZOO_ENABLE_ADMIN_SERVER": "yes", "ZOO_ADMIN_SERVER_ADDRESS": "127.0.0.2"}, "127.0.0.2"),
-                                   ({**bitnami, "ZOO_ADMIN_SERVER_ADDRESS": "0.0.0.0"}, "0.0.0.0"),
-                                   ({**bitnami, "ZOO_ENABLE_ADMIN_SERVER": "yes"}, "0.0.0.0"),
-                                   ({**bitnami, "ZOO_ADMIN_SERVER_PORT_NUMBER": "8080"}, "0.0.0.0"),
-                                   ({**bitnami, "JVMFLAGS": "-Dzookeeper.admin.serverPort=8080"}, "0.0.0.0"),
-                                   ({**metrics, "ZOO_PROMETHEUS_METRICS_PORT_NUMBER": "8080"}, "0.0.0.0"),
-                                   ({**bitnami, "ZOO_MY_ID": "1"}, "0.0.0.0")):
+        everywhere = 'http-address = "0.0.0.0"'
+        for variables, line, warns in ((bitnami, everywhere, True),
+                                       (metrics, everywhere, True),
+                                       ({"ALLOW_EMPTY_PASSWORD": "yes", "ZOO_TICK_TIME": "2000"}, everywhere, True),
+                                       ({**bitnami, "ZOO_ENABLE_ADMIN_SERVER": "no"}, "http-port = 0", False),
+                                       ({**bitnami, "ZOO_ADMIN_SERVER_ADDRESS": "127.0.0.1"}, 'http-address = "127.0.0.1"', False),
+                                       ({**bitnami, "ZOO_ENABLE_ADMIN_SERVER": "yes"}, everywhere, False),
+                                       ({**bitnami, "ZOO_ADMIN_SERVER_PORT_NUMBER": "8080"}, everywhere, False),
+                                       ({**bitnami, "JVMFLAGS": "-Dzookeeper.admin.serverPort=8080"}, everywhere, False),
+                                       ({**metrics, "ZOO_PROMETHEUS_METRICS_PORT_NUMBER": "8080"}, everywhere, False),
+                                       ({**bitnami, "ZOO_MY_ID": "1"}, everywhere, False)):
             with self.subTest(variables):
-                lines = self.printed(variables)
-                self.assertIn("http-port = 8080", lines)
-                self.assertIn(f'http-address = "{address}"', lines)
-                self.assertEqual("console = false" in lines, address == "127.0.0.1")
+                code, out, err = self.dry_run_with_all_warnings(**variables)
+                self.assertEqual(code, 0, err)
+                self.assertIn(line, out.splitlines())
+                self.assertEqual(bool(ADMIN_PORT_WARNING.search(err)), warns, err)
 
     def test_a_client_can_connect_once_the_log_has_zookeepers_line_binding_to_port(self):
         port = harness.free_ports(1)
