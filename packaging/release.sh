@@ -108,7 +108,12 @@ unpack_docker() {
   touch build/docker/complete
 }
 
-dependencies_of_deb() { dpkg-deb --field "$artifacts"/troupe_*.deb Depends | sed 's/ ([^)]*)//g; s/,//g'; }
+# The folder may also have the packages of an earlier version.
+dependencies_of_deb() {
+  local version
+  version=$("$executable" --version | cut -d ' ' -f 2)
+  dpkg-deb --field "$artifacts/troupe_$version-$package_release"_*.deb Depends | sed 's/ ([^)]*)//g; s/,//g'
+}
 
 make_machine_root() {
   local needs=()
