@@ -360,7 +360,8 @@ take_log_dir() {
   [[ $log_dir = "$data_dir" || ! -e $log_dir/version-2 ]] || has_setting dataLogDir || settings[dataLogDir]=$log_dir
 }
 
-# Files for the other images often have a variable of Bitnami's too. Its recent images read ALLOW_EMPTY_PASSWORD.
+# Compose files for the official image and for Confluent's often set a variable of Bitnami's as well, so those two images are ruled out first.
+# ALLOW_EMPTY_PASSWORD is a variable of Bitnami's recent images.
 replaces_bitnamis_image() {
   ! is_any_set ZOO_MY_ID && ! has_confluent_variables || return 1
   has_bitnami_variables || is_any_set ALLOW_EMPTY_PASSWORD || [ "$data_dir" = "$bitnami_data" ]

@@ -43,7 +43,7 @@ print_nearest_existing() {
   echo "$nearest"
 }
 
-# Prints the error, with its remedy, for the directory $1 that this user cannot write or create.
+# Prints the error message and the remedy for the directory $1, which this user cannot write to or cannot create.
 print_write_error() {
   local nearest problem="user $EUID cannot write to $1"
   nearest=$(print_nearest_existing "$1")
@@ -51,6 +51,9 @@ print_write_error() {
     echo "$problem: mount a volume there that this user owns"
   elif [[ $(LC_ALL=C touch -c "$nearest" 2>&1) = *Read-only* ]]; then
     echo "$problem, because $nearest is read-only: mount it for writing"
+  elif [ "${TROUPE_SWITCH_USER:-}" = true ]; then
+    echo "$problem: change the owner of $nearest to $EUID. This image does not change the owner if you set a user," \
+      "or if an argument, ZOO_CFG_EXTRA or a node.conf names the data directory"
   else
     echo "$problem: run the container as the owner of $nearest (user: \"$(stat -Lc %u "$nearest")\"), or change the owner." \
       "The image whose tag ends in -root changes the owner itself, unless you set a user"

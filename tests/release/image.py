@@ -105,6 +105,27 @@ class Image(engine.DockerTest):
             self.assertEqual(self.inside("zoo", "troupe", "cli", "get /a"), "kept")
             self.compose("down", "--volumes", "--timeout=0")
 
+    def test_the_root_variant_keeps_the_user_of_a_node_whose_files_are_directly_in_the_volume(self):
+        for image in "troupe", "troupe:root":
+            self.start(zoo={"image": image, "volumes": ["data:/data"], "command": ["--set=data-dir=/data"]})
+            self.wait_until_healthy("zoo")
+            self.assertEqual(self.user_of_node("zoo"), "10001:10001")
+
+    def test_the_root_variant_changes_no_owner_of_other_programs_files(self):
+        (self.dir / "zoo.cfg").write_bytes(b"# dataDir=/old\r\ndataDir=/srv\r\ndataLogDir=/scratch\r\nclientPort=2181\r\n")
+        for folder in "shared/database", "certs", "scratch":
+            (self.dir / folder).mkdir(parents=True)
+            (self.dir / folder / "file").touch()
+        (self.dir / "scratch").chmod(0o1777)
+        self.start(zoo={"image": "troupe:root", "volumes": ["./zoo.cfg:/conf/zoo.cfg:ro", "./shared:/srv", "./certs:/srv/certs", "./scratch:/scratch"]})
+        self.wait_until_healthy("zoo")
+        for folder, owner in ("shared/troupe", 1000), ("shared/database", 0), ("certs", 0), ("scratch", 0):
+            self.assertEqual(owners_in(self.dir / folder), {owner}, folder)
+
+    def test_the_root_variant_names_the_owner_that_another_data_directory_needs(self):
+        output = attempt("run", "--rm", f"--volume={self.dir}:/srv", "troupe:root", "--set=data-dir=/srv")[1]
+        self.assertIn("change the owner of /srv to 1000", output)
+
     def test_the_root_variant_has_tls_and_logins_beside_read_only_mounts(self):
         public_services.write_certs(self.dir / "certs")
         os.chown(self.dir / "certs/zoo1.p12", 1000, 1000)
