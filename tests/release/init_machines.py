@@ -74,6 +74,7 @@ class WalkThrough(MachinesTest):
         self.prepare_machines()
 
         installation = self.follow("Install the package")
+        self.start_a_node_too_early_and_stop_it()
         self.follow("Create the ensemble")
         self.check_that_the_table_has_every_port_and_all_use_tls()
         self.check_that_clients_without_a_certificate_of_the_ca_are_refused()
@@ -100,6 +101,9 @@ class WalkThrough(MachinesTest):
             if "zoo3" in step.hosts:
                 self.run_step("zoo4", step)
         self.follow("Add a machine")
+        self.follow("Remove a machine")
+        self.machines.reboot(self.number("zoo4"))
+        self.assertEqual(self.machines.unit_property(self.number("zoo4"), "troupe", "ActiveState"), "inactive")
         self.assertEqual(list(self.remaining), [], "the test does not follow these sections")
 
     # ---- running the page
@@ -164,6 +168,12 @@ class WalkThrough(MachinesTest):
             self.exports[host] += step.command + "\n"
 
     # ---- the claims of the prose
+
+    def start_a_node_too_early_and_stop_it(self):
+        self.on("zoo2", "sudo systemctl enable --now troupe")
+        self.machines.wait_for_output(self.number("zoo2"), "troupe status", "healthy")
+        self.on("zoo2", "troupe cli 'create /early; delete /early'")
+        self.on("zoo2", re.search(r"already started it, run `(.*?)`", Runbook("production.md", "Install the package", None, {}).text)[1])
 
     def check_that_the_table_has_every_port_and_all_use_tls(self):
         opened_to = dict(re.findall(r"(?m)^\| (\d+) \|.*\| (.*) \|$", Runbook("production.md", "Ports", None, {}).text))
