@@ -56,7 +56,8 @@ def negotiated(port):
 
 
 def artifact(pattern):
-    file, = (BUILD / "release/packages").glob(pattern)
+    # The folder may also have the packages of an earlier version.
+    file, = (file for file in (BUILD / "release/packages").glob(pattern) if VERSION in file.name)
     line = f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}"
     assert line in file.with_name("SHA256SUMS").read_text().splitlines(), f"SHA256SUMS lacks {line}"
     return file
