@@ -56,8 +56,7 @@ def negotiated(port):
 
 
 def artifact(pattern):
-    # The folder may also have the packages of an earlier version.
-    file, = (file for file in (BUILD / "release/packages").glob(pattern) if VERSION in file.name)
+    file, = (BUILD / "release/packages").glob(pattern)
     line = f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}"
     assert line in file.with_name("SHA256SUMS").read_text().splitlines(), f"SHA256SUMS lacks {line}"
     return file

@@ -37,7 +37,7 @@ class Compose(engine.DockerTest):
         self.ensemble = harness.External("127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183")
         if not Compose.is_built:
             # Without a CMakeLists.txt in the context, the Containerfile takes the package.
-            shutil.copy(artifacts.artifact("troupe_*.deb"), self.dir)
+            shutil.copy(artifacts.artifact(f"troupe_{artifacts.VERSION}-1_*.deb"), self.dir)
             self.compose("build")
             Compose.is_built = True
 
