@@ -408,6 +408,24 @@ TEST_CASE_FIXTURE(kept_node, "a lost log file is reported at the next listing, a
   CHECK(k.state().failed_verifications == 0);
 }
 
+TEST_CASE_FIXTURE(kept_node, "a worker that takes over reports a gap after a corrupted base backup") {
+  fill_store();
+  const auto earlier = kept.list();
+  cut_off(earlier.bases.at(0).file_name());
+  kept.mark_corrupted(earlier.bases.at(0).file_name(), true);
+  kept.remove(earlier.log.at(0));
+  std::optional<archive_state> first_listed;
+  around.report = [&](const archive_state& state) {
+    if (!first_listed && state.restorable()) first_listed = state;
+  };
+  driven_worker k(kept, data.path, settings, around);
+  k.work(last());
+  REQUIRE(first_listed);
+  CHECK(first_listed->base_name == earlier.bases.at(0).name);
+  CHECK(first_listed->failed_verifications == 1);
+  CHECK(k.state().archived == last());
+}
+
 TEST_CASE_FIXTURE(kept_node, "merging does not hide a lost log file") {
   fill_store();
   settings.pieces_to_merge = 3;
