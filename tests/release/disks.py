@@ -143,7 +143,8 @@ class SharedRepository(VolumeTest):
         def is_full() -> bool:
             # The archive keeps up, as it does with real clients.
             if all(self.try_write("/busy") for _ in range(10)):
-                wait_until(lambda: self.status()["backups"]["lag_ms"] == 0, "the writes are archived")
+                wait_for_value(self.status, lambda status: status["backups"]["lag_ms"] == 0, "the writes are archived",
+                               show=lambda status: json.dumps([status["backups"], status["findings"]]) + self.log.tail())
                 return False
             return True
         wait_until(is_full, "writes are refused", deadline_s=600)
