@@ -388,8 +388,6 @@ take_variables() {
   take_zoo_settings
   take_anonymous_login
   local key default_words='' defaults=(tickTime=2000 initLimit=5 syncLimit=2)
-  # A line of the file would override a system property.
-  local flags="$* ${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
   if has_confluent_variables; then
     take_confluent_settings
     defaults=(tickTime=3000 initLimit=10 syncLimit=5)
@@ -398,7 +396,9 @@ take_variables() {
     # Bitnami's default lacks ruok, but many health checks send it.
     default_words='srvr, mntr, ruok'
   fi
-  # The port stays open, because set-ups for Bitnami's older images and for earlier releases of Troupe publish it without any variable.
+  # A line of the file would override a system property.
+  local flags="$* ${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+  # The admin port stays open, because set-ups for Bitnami's older images and for earlier releases of Troupe publish it without any variable.
   if replaces_bitnamis_image && ! configures_admin_port "$flags"; then
     warn "the admin port 8080 is open at all addresses and lists the clients' connections without a login, whereas Bitnami's recent images keep it closed. Set ZOO_ENABLE_ADMIN_SERVER=no to close it, or ZOO_ENABLE_ADMIN_SERVER=yes to keep it"
   fi

@@ -115,7 +115,8 @@ std::vector<std::string> archive_ledger::on_listed(const listing_check::result& 
   if (const auto hole = newest_base() != nullptr ? open_gap_in(listing_) : std::nullopt) {
     now_.base_wanted = true;
     // A node with a low disk trims transactions that are not archived yet. Such a gap is not a fault of the backup.
-    // But `gaps` leaves out a gap after a corrupted base backup, so only a failed restore test can report that one.
+    // The status reports it in `state_.gaps`. That count ignores corrupted base backups, and so misses a gap that follows one.
+    // A gap that the count misses is reported as a failed restore test.
     if (losses.empty() && now_.failed_trials == 0 && state_.gaps != 0) return {};
     if (now_.failed_trials == 0) note_failed_test(false);
     losses.push_back("the backup " + state_.base_name + " has failed its restore test: " + hole->text() +
