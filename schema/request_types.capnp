@@ -4,7 +4,8 @@
 # JSON, where Int64 and UInt64 come back as text ("17") and Data is base64. The reply's zxid (its header) is that of the
 # transaction, if the request changed anything.
 #
-# Who calls needs the same rights as for the plain operations that the request stands for.
+# Who calls needs the same rights as for the plain operations that the request stands for. New znodes get the ACL of the call
+# (call_acl.hpp), and are open to all if the call has none.
 #
 # Evolution: fields are only added, with defaults that mean what was true before.
 
@@ -23,7 +24,7 @@ struct CounterRequest {
       value @3 :Int64;        # set if `expected` is there; if not, the reply says what is
     }
   }
-  create @4 :Bool;            # if the znode is missing: it is made, persistent and open to all, and counts from `initial`
+  create @4 :Bool;            # if the znode is missing: it is made, persistent, and counts from `initial`
   initial @5 :Int64;
   form @6 :Form;              # of the znode's data
 
@@ -53,7 +54,7 @@ struct CounterReply {
 # kazoo's Lock stands in the same line if `name` ends in "__lock__".
 
 struct LockRequest {
-  path @0 :Text;              # made if it is missing: persistent, open to all
+  path @0 :Text;              # made if it is missing: persistent
   name @1 :Text = "lock-";    # of the entry, before its number
   data @2 :Data $Json.base64; # of the entry: who asks
   onlyIfFree @3 :Bool;        # if somebody else holds it, no entry is made
@@ -106,7 +107,7 @@ struct BulkUpdateRequest {
   enum Action {
     check @0;                 # only the expectation: there, with that version; or absent
     set @1;                   # expects it to be there
-    create @2;                # expects it to be absent; persistent, open to all
+    create @2;                # expects it to be absent; persistent
     put @3;                   # set or create, whatever fits
     delete @4;                # expects it to be there
   }

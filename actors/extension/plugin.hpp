@@ -14,6 +14,13 @@
 #include "actors/extension/abi.hpp"
 #include "actors/extension/plugin_registry.hpp"
 
+namespace troupe::extension {
+
+/// For a create of a handler or a custom actor: the new znode gets a copy of its parent's ACL. Without an ACL it is open to all.
+inline zk::acl_list inherited_acl() { return {{zk::perm::all, {"troupe", "parent"}}}; }
+
+}  // namespace troupe::extension
+
 extern "C" {
 __attribute__((visibility("default"))) void troupe_plugin(troupe::plugin_registry&);
 __attribute__((visibility("default"))) extern const char troupe_plugin_abi[];

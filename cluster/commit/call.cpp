@@ -10,6 +10,7 @@
 #include "cluster/commit/reply.hpp"
 #include "cluster/extension/form.hpp"
 #include "cluster/tree/path.hpp"
+#include "schema/call_acl.hpp"
 #include "schema/client.capnp.h"
 #include "schema/request_tag.hpp"
 
@@ -44,6 +45,11 @@ call_request decode_message(std::string_view body) {
     }
     out.version = call.getVersion();
     out.request = {reinterpret_cast<const char*>(request.begin()), request.size()};
+    if (call.hasAcl()) {
+      jute::reader acl({call.getAcl().asChars().begin(), call.getAcl().size()});
+      out.acl = zk::read_acl(acl);
+      if (!acl.ok()) return wrong(err::marshalling_error, "the ACL of the call cannot be read");
+    }
     out.keep_alive = std::move(kept);
     return out;
   } catch (const kj::Exception& e) {
@@ -56,7 +62,7 @@ call_request decode_create(std::string_view body) {
   call_request out;
   out.path = r.ustring();
   out.request = r.buffer();
-  zk::read_acl(r);
+  out.acl = zk::read_acl(r);
   auto flags = r.i32();
   if (!r.ok()) return wrong(err::marshalling_error, "the request cannot be read");
   if (flags != 0)
@@ -99,12 +105,32 @@ void take_form(call_request& call) {
   call.form.is_message = size == call.request.size();
 }
 
+void take_acl(call_request& call) {
+  auto type = call.name;
+  if (type.ends_with(call_acl_suffix)) type.remove_suffix(call_acl_suffix.size());
+  if (is_protected_call(type, call.acl))
+    call.name = type;
+  else
+    call.acl.clear();
+}
+
 }  // namespace
 
 call_request decode_call(zk::op op, std::string_view body) {
   auto call = op == zk::op::call ? decode_message(body) : decode_create(body);
   take_form(call);
+  take_acl(call);
   return call;
+}
+
+std::string with_acl_suffix(const call_request& call, std::string_view body) {
+  auto path = std::string(call_root).append(call.name).append(call_acl_suffix);
+  if (call.version != 0) path.append("@").append(std::to_string(call.version));
+  jute::reader original(body);
+  original.ustring();
+  std::string out;
+  jute::writer(out).ustring(path);
+  return out.append(original.rest());
 }
 
 void write_call_reply(jute::writer& w, const call_reply_form& form, std::string_view reply) {

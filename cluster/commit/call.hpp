@@ -4,7 +4,7 @@
 /// An actor client sends op `call` (client.capnp). Every other client creates a znode at `/zookeeper/call/NAME` or
 /// `/zookeeper/call/NAME@VERSION`, with the request as its data; no such znode ever is: what comes back as the created
 /// path is `<that path>/<reply>`. A request that is text (JSON) is answered by text, any other by base64url without
-/// padding. The ACL of such a create means nothing, flags are refused.
+/// padding. Built-in types give the ACL of such a create to new znodes (schema/call_acl.hpp). Flags are refused.
 
 #include <cstdint>
 #include <string>
@@ -35,12 +35,16 @@ struct call_request {
   extension::request_form form;
   std::string_view chroot;  ///< empty: none
   std::string_view request;
+  zk::acl_list acl;         ///< for the znodes that the type creates; empty unless `is_protected_call`
   std::string_view path;    ///< of a create: as it was asked for
   shared_bytes keep_alive;  ///< what the views point into, if not into the body
 };
 
 /// Reads the body of `call`, or of a create that `calls`.
 call_request decode_call(zk::op, std::string_view body);
+
+/// The body of a create that makes the same call, but that a leader refuses if it would ignore the call's ACL.
+std::string with_acl_suffix(const call_request&, std::string_view body);
 
 /// Where a reply goes: what the node that was asked keeps of a call.
 struct call_reply_form {

@@ -28,7 +28,7 @@ const char* sentence(err code) {
     case err::no_children_for_ephemerals:
       return "an ephemeral znode cannot have children";
     case err::invalid_acl:
-      return "the ACL is not well-formed";
+      return "the ACL is not well-formed, or names the creator of a client that has not logged in";
     case err::marshalling_error:
       return "the ACL is too large";
     case err::bad_arguments:
@@ -181,8 +181,8 @@ std::string changing_context::create(std::string_view path, std::string_view dat
   o.op = zk::op::create;
   o.path = path;
   o.data = data;
-  o.acl = acl;
-  o.open_acl = acl.empty();
+  o.acl = acl.empty() ? default_acl_ : acl;
+  o.open_acl = o.acl.empty();
   if (mode == create_mode::ephemeral || mode == create_mode::ephemeral_sequential) o.flags |= ephemeral;
   if (mode == create_mode::persistent_sequential || mode == create_mode::ephemeral_sequential) o.flags |= sequential;
   change(o);

@@ -67,6 +67,9 @@ class changing_context final : public counting_context {
                    std::size_t max_bytes, overlay& pending, transaction_builder& txn)
       : counting_context(who, now_ms, about), pending_(pending), txn_(txn), bytes_left_(max_bytes) {}
 
+  /// The ACL of each create that names none. Empty: open to all.
+  void set_default_acl(zk::acl_list acl) { default_acl_ = std::move(acl); }
+
   std::optional<extension::znode> get(std::string_view path) override;
   bool exists(std::string_view path) override;
   std::vector<std::string> children(std::string_view path) override;
@@ -83,6 +86,7 @@ class changing_context final : public counting_context {
   overlay& pending_;
   transaction_builder& txn_;
   std::size_t bytes_left_;
+  zk::acl_list default_acl_;
 };
 
 }  // namespace troupe::commit

@@ -32,6 +32,7 @@ void preparation::call(const request_view& request, std::int64_t now_ms, std::ve
   pending_.begin();
   changing_context context({request.session, request.creds}, now_ms, type->about, max_transaction_bytes(), pending_,
                            txn_);
+  context.set_default_acl(std::move(asked.acl));
   extension::chroot_context below_chroot(context, asked.chroot);
   auto done = types_->how->run(*type, asked.request, below_chroot);
   const bool is_small = request.body.size() <= ephemeral_reserve::max_request_bytes;

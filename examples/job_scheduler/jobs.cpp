@@ -21,8 +21,9 @@ class claim final : public extension::request_type {
     const auto oldest = tree.some_children("/jobs/waiting", {.prefix = {}, .after = {}, .most = 1}).names;
     if (oldest.empty()) return {};
     const auto& job = oldest.front();
-    tree.create("/jobs/running/" + job, tree.get("/jobs/waiting/" + job)->data);
-    tree.create("/jobs/owners/" + job, "", extension::create_mode::ephemeral);
+    const auto input = tree.get("/jobs/waiting/" + job)->data;
+    tree.create("/jobs/running/" + job, input, extension::create_mode::persistent, extension::inherited_acl());
+    tree.create("/jobs/owners/" + job, "", extension::create_mode::ephemeral, extension::inherited_acl());
     tree.remove("/jobs/waiting/" + job);
     return job;
   }
@@ -36,7 +37,8 @@ void requeue(caf::event_based_actor* self, const caf::actor& zk, const std::stri
   client::perform(self, zk, 30s, client::get_data{path})
       .then(
           [=](const client::data& job) {
-            const client::create again{"/jobs/waiting/job-", job.bytes, client::create_mode::persistent_sequential};
+            const client::create again{"/jobs/waiting/job-", job.bytes, client::create_mode::persistent_sequential,
+                                       extension::inherited_acl()};
             client::perform(self, zk, 30s, client::multi{{client::remove{path}, again}})
                 .then([](const client::multi_result&) {});
           },

@@ -147,3 +147,15 @@ TEST_CASE("a node that crashes in a custom actor names the plug-in, and serves a
   CHECK_THROWS_WITH(zk.ask("it", fault).get(), Contains("has ended"));
   zk.create("/afterwards", "").get();
 }
+
+TEST_CASE("a built-in type gives the client's default_acl to its new znodes, also below a chroot") {
+  const testing::ensemble nodes(1);
+  async::client other(nodes.connect_string());
+  other.create("/app", "").get();
+  async::client owner({.nodes = {nodes.connect_string() + "/app"},
+                       .auth = {{"digest", "owner:secret"}},
+                       .default_acl = client::acl_of_creator()});
+  owner.call({.type = "troupe.counter", .request = R"({"path": "/n", "add": 1, "create": true})"}).get();
+  CHECK(owner.get_data("/n").get().bytes == "1");
+  CHECK_THROWS_WITH(other.set_data("/app/n", "0").get(), Contains("NOAUTH"));
+}

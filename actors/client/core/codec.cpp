@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "schema/call_acl.hpp"
 #include "schema/client.capnp.h"
 #include "schema/zookeeper_records.hpp"
 
@@ -135,10 +136,23 @@ void encode(jute::writer& w, const multi_read& q) {
   write_header(w, zk::op::error, true);
 }
 
-void encode(jute::writer& w, const call& q) {
+void encode(jute::writer& w, const call& q) { encode(w, q, {}); }
+
+void encode(jute::writer& w, const call& q, const zk::acl_list& acl) {
   capnp::MallocMessageBuilder message;
   auto m = message.initRoot<wire::Call>();
-  m.setType(text_of(q.type)), m.setVersion(q.version), m.setRequest(data_of(q.request));
+  const auto name = std::string_view(q.type).substr(0, q.type.find('/'));  // A chroot may follow.
+  if (is_protected_call(name, acl)) {
+    std::string encoded;
+    jute::writer list(encoded);
+    zk::write(list, acl);
+    m.setAcl(data_of(encoded));
+    m.setType(text_of(std::string(q.type).insert(name.size(), call_acl_suffix)));
+  } else {
+    m.setType(text_of(q.type));
+  }
+  m.setVersion(q.version);
+  m.setRequest(data_of(q.request));
   append_flat(w, message);
 }
 

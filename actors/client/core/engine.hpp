@@ -97,12 +97,19 @@ class engine final : outside {
     return [this, &request](jute::writer& out) {
       constexpr bool creates = std::is_same_v<Request, create> || std::is_same_v<Request, multi>;
       const bool adds_root = root_ && (!std::is_same_v<Request, call> || settings().chroot_in_calls);
-      if (!adds_root && (!creates || settings().default_acl.empty())) return encode(out, request);
+      if (!adds_root && (!creates || settings().default_acl.empty())) return encode_translated(out, request);
       auto translated = request;
       if (adds_root) root_.add_to(translated);
       if constexpr (creates) add_default_acl(translated);
-      encode(out, translated);
+      encode_translated(out, translated);
     };
+  }
+  template <class Request>
+  void encode_translated(jute::writer& out, const Request& request) const {
+    if constexpr (std::is_same_v<Request, call>)
+      encode(out, request, settings().default_acl);
+    else
+      encode(out, request);
   }
   void add_default_acl(create&) const;
   void add_default_acl(multi&) const;

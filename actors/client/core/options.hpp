@@ -45,7 +45,8 @@ struct options {
   /// Where nodes have local-sessions, a session costs no transaction until its first ephemeral znode. So long only its node knows it: it
   /// expires when the client comes to another.
   bool local_session = false;
-  /// The ACL of each create that names none, including those of recipes, upsert and ensure_path. Empty: open to anyone.
+  /// The ACL of each create that names none, including those of recipes, upsert, ensure_path and the built-in request types.
+  /// Empty: open to anyone.
   zk::acl_list default_acl{};
   /// False: the handler of a `call` sees the whole tree despite the chroot, as in release 0.4.
   bool chroot_in_calls = true;

@@ -52,7 +52,8 @@ class counter final : public typed_request_type<CounterRequest, wire::CounterRep
     bool changed = sets && (after != before || !there);
     if (changed && there) tree.set_data(path, print(request.getForm(), after));
     if (changed && !there) tree.create(path, print(request.getForm(), after));
-    if (changed) there = tree.get(path);
+    // The ACL of a new znode may forbid the caller to read it, and its version is known.
+    if (changed && there) there = tree.get(path);
     reply.setValue(after);
     reply.setPrevious(before);
     reply.setChanged(changed);

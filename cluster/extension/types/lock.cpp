@@ -44,6 +44,17 @@ std::vector<contender> line_at(request_context& tree, const std::string& path, c
   return out;
 }
 
+/// The entry of another identity may be unreadable. The caller's own entry never is: see `handle`.
+bool is_callers_entry(request_context& tree, const std::string& path) {
+  try {
+    const auto entry = tree.get(path);
+    return entry && entry->ephemeral_owner == tree.session();
+  } catch (const request_failed& failure) {
+    if (failure.code() != err::no_auth) throw;
+    return false;
+  }
+}
+
 class lock final : public typed_request_type<wire::LockRequest, wire::LockReply> {
  public:
   lock() : typed_request_type({.name = "troupe.lock", .version = 1, .read_only = false, .bounds = {}}) {}
@@ -56,9 +67,7 @@ class lock final : public typed_request_type<wire::LockRequest, wire::LockReply>
     bool there = tree.exists(path);
     if (there) line = line_at(tree, path, name);
     auto ours = std::find_if(line.begin(), line.end(), [&](const contender& c) {
-      if (!c.has_callers_prefix) return false;
-      auto entry = tree.get(below(path, c.name));
-      return entry && entry->ephemeral_owner == tree.session();
+      return c.has_callers_prefix && is_callers_entry(tree, below(path, c.name));
     });
     reply.setEntry("");
     reply.setWatch("");
@@ -70,6 +79,9 @@ class lock final : public typed_request_type<wire::LockRequest, wire::LockReply>
       }
       if (!there) tree.create(path, "");
       auto made = tree.create(below(path, name), view(request.getData()), create_mode::ephemeral_sequential);
+      // A second call would not recognize an unreadable entry, and the caller would wait for itself.
+      if (!is_callers_entry(tree, made))
+        throw request_failed(err::no_auth, "the ACL of the call must allow the caller to read its entry " + made);
       ours = line.insert(line.end(), contender_of(made.substr(made.rfind('/') + 1), name).value());
     }
     auto before = static_cast<std::uint32_t>(ours - line.begin());

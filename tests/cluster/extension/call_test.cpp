@@ -1,5 +1,7 @@
 /// How request types are called, by both ways, and where each is served.
 
+#include "cluster/commit/call.hpp"
+
 #include "tests/cluster/extension/calling.hpp"
 
 namespace troupe::test {
@@ -30,6 +32,23 @@ TEST_CASE("a call is one transaction at one zxid, whose result is the reply, at 
       CHECK(data_at(w.e, "/a/b", n) == "2");
     }
   }
+}
+
+TEST_CASE("a protected call is forwarded under a name that a leader of release 0.9.0 does not know") {
+  const zk::acl_list acl{{zk::perm::read, {"world", "anyone"}}};
+  std::string body;
+  jute::writer out(body);
+  out.ustring("/zookeeper/call/troupe.counter@1");
+  out.ustring("{}");
+  zk::write(out, acl);
+  out.i32(0);
+  const auto forwarded = commit::with_acl_suffix(commit::decode_call(op::create, body), body);
+  CHECK(jute::reader(forwarded).ustring() == "/zookeeper/call/troupe.counter+acl@1");
+  const auto at_leader = commit::decode_call(op::create, forwarded);
+  CHECK(at_leader.name == "troupe.counter");
+  CHECK(at_leader.version == 1);
+  CHECK(at_leader.request == "{}");
+  CHECK(at_leader.acl.size() == 1);
 }
 
 TEST_CASE("a node without the type applies what it did") {
