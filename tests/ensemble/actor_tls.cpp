@@ -59,6 +59,7 @@ TEST_CASE("whoever shows no good certificate, or asks a node by another name, is
                 "its certificate is not accepted: ");
   check_refused(at("localhost", {.authorities = file("ca.pem"), .certificate = file("app.pem")}),
                 "its certificate is for 127.0.0.1, not for localhost");
+  check_refused({.nodes = {"127.0.0.1:" + said("TROUPE_PORT")}}, "if this port uses TLS");
   CHECK_THROWS_AS(blocking_client(at("127.0.0.1", {.authorities = file("none.pem")})), std::invalid_argument);
 }
 

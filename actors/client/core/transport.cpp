@@ -19,6 +19,14 @@ constexpr std::size_t full_output = 256 << 10;  ///< with so many bytes not take
 
 constexpr std::string_view epoll_is_full = "cannot add the connection to epoll; check fs.epoll.max_user_watches";
 
+std::string why_no_reply(bool has_tls) {
+  const std::string why = "the node closed the connection without a reply; ";
+  if (has_tls) return why + "it may be starting or lack a quorum, or this is not its secure-actor-port";
+  return why +
+         "if this port uses TLS, set the client's option `tls`; otherwise the node may be starting or lack a quorum, "
+         "or this is not its actor-port";
+}
+
 bool same(const socket_address& a, const socket_address& b) {
   return a.size == b.size && std::memcmp(&a.where, &b.where, a.size) == 0;
 }
@@ -191,9 +199,7 @@ void transport::receive_some() {
     const std::string why = n == 0   ? "the node closed the connection"
                             : of_tls ? secured_->trouble()
                                      : std::strerror(errno);
-    return lost(machine_.greeting() && !of_tls ? "the node closed the connection without a reply; it may be starting "
-                                                 "or lack a quorum, or this is not its actor-port"
-                                               : why);
+    return lost(machine_.greeting() && !of_tls ? why_no_reply(secured_ != nullptr) : why);
   }
   in_.add(static_cast<std::size_t>(n));
   machine_.on_bytes(loop_.now_ms());

@@ -135,8 +135,7 @@ TEST_SUITE("errors of a client") {
     });
     const auto said = p.log.first();
     CHECK(said.find("127.0.0.1:1: Connection refused") != said.npos);
-    CHECK(said.find(p.server.address() +
-                    ": the node closed the connection without a reply; it may be starting or lack a quorum") !=
+    CHECK(said.find(p.server.address() + ": the node closed the connection without a reply; if this port uses TLS") !=
           said.npos);
     c::perform(p.self, zk, 1ms, c::get_data{"/a"})
         .receive([](const c::data&) { FAIL("nobody serves"); },
