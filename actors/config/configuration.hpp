@@ -252,9 +252,13 @@ class node_actor_config : public caf::actor_system_config {
   const caf::config_option_set& options() const { return custom_options_; }
 };
 
+/// What a file sets in CAF's groups: the values as text, by GROUP.KEY.
+using caf_settings = std::map<std::string, std::string>;
+
 struct configuration_result {
   node_config config;
   std::vector<std::string> errors;  ///< one line each, without a newline; empty: config is good
+  caf_settings of_caf{};
 };
 
 /// Reads a file into `caf` and a node_config. Touches nothing but the file.

@@ -101,6 +101,7 @@ class reader {
     for (const auto& [key, value] : group) {
       const std::string full = name + "." + key;
       const auto* option = options_.qualified_name_lookup(name, key);
+      result_.of_caf[full] = value_text(value);
       if (option == nullptr) {
         wrong(full, "unknown key '" + key + "' in group '" + name + "'" + did_you_mean(key, keys));
       } else if (option->check(value)) {
@@ -279,6 +280,18 @@ std::string in_file_syntax(const std::string& line) {
   return parse_setting(line) ? line : as_string;  // the reader explains what the key takes
 }
 
+std::optional<std::string> refusal_of_other_group(const std::string& line) {
+  const auto name = line.substr(0, line.find_first_of(" ="));
+  const auto dot = name.find('.');
+  if (dot == std::string::npos) return std::nullopt;
+  const auto group = name.substr(0, dot);
+  const auto key = name.substr(dot + 1);
+  const node_actor_config caf;
+  if (caf.options().qualified_name_lookup(group, key) == nullptr) return std::nullopt;
+  return "--set=" + line + ": --set takes only keys of [troupe], because CAF reads its groups from the file; set '" +
+         key + "' under [" + group + "] in the node's configuration file";
+}
+
 std::string key_of_setting(const std::string& line) {
   const auto name = line.substr(0, line.find_first_of(" ="));
   const auto* row = keys::find_key(keys::node_keys(), name);
@@ -294,6 +307,10 @@ std::vector<std::string> override_settings(const std::vector<std::string>& lines
                                            key_lines& places) {
   std::vector<std::string> errors;
   for (const auto& line : lines) {
+    if (const auto refusal = refusal_of_other_group(line)) {
+      errors.push_back(*refusal);
+      continue;
+    }
     const auto setting = parse_setting(in_file_syntax(line));
     if (!setting) {
       errors.push_back("--set=" + line + ": is not KEY=VALUE, with a plain value or one as in the configuration file");

@@ -4,6 +4,7 @@
 #include <caf/config_option_set.hpp>
 #include <caf/settings.hpp>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,9 @@ configuration_result read_settings(const caf::settings& content, const std::stri
 /// A KEY=VALUE of the command line as a line of a file. Shells remove quotes, so a string may lack them, and a list of strings
 /// may be written as a,b,c.
 std::string in_file_syntax(const std::string& line);
+
+/// Why --set cannot take this KEY=VALUE line, if its key belongs to one of CAF's groups.
+std::optional<std::string> refusal_of_other_group(const std::string& line);
 
 /// The current name of the key that a KEY=VALUE line sets, even if the line uses the former name.
 std::string key_of_setting(const std::string& line);

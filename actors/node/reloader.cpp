@@ -2,7 +2,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <exception>
+#include <iterator>
 #include <utility>
 
 #include "actors/config/key.hpp"
@@ -77,6 +79,7 @@ void reloader::reload() {
     }
   }
   warn_of_other_changes(fresh.config);
+  warn_of_changes_for_caf(fresh.of_caf);
   if (failures == 0) {
     spdlog::info("reload complete");
   } else {
@@ -92,6 +95,15 @@ void reloader::warn_of_other_changes(const node_config& fresh) const {
       spdlog::info("reload: 'members' is read at the next start; only `troupe member` changes a running ensemble");
     else
       spdlog::warn(fmt::format("reload: '{}' has changed, which needs a restart", row.name));
+  }
+}
+
+void reloader::warn_of_changes_for_caf(const caf_settings& fresh) const {
+  caf_settings changed;
+  std::ranges::set_symmetric_difference(fresh, source_.caf_at_start, std::inserter(changed, changed.end()));
+  for (const auto& [key, value] : changed) {
+    const auto* consequence = key.starts_with("logger.") ? "has no effect; use 'log-level'" : "needs a restart";
+    spdlog::warn(fmt::format("reload: '{}' has changed, which {}", key, consequence));
   }
 }
 

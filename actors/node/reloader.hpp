@@ -20,6 +20,7 @@ struct reload_source {
   node_config at_start;                        ///< as `load` returned it
   std::function<configuration_result()> load;  ///< reads the same files and flags again
   actors::start_flags flags{};
+  caf_settings caf_at_start{};
 };
 
 class reloader {
@@ -52,6 +53,7 @@ class reloader {
   void run();
   void reload();
   void warn_of_other_changes(const node_config& fresh) const;
+  void warn_of_changes_for_caf(const caf_settings& fresh) const;
 
   const reload_source& source_;
   std::vector<named_hook> hooks_;

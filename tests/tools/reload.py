@@ -22,6 +22,15 @@ class Reload(SingleNodeTest):
         self.assertEqual(client.request(EXISTS, path_and_watch("/"))[0], 0)
         self.stop()
 
+    def test_the_keys_of_caf_s_groups_are_named(self):
+        self.start('[logger]\nfile-name = "caf.log"')
+        self.wait_for_line("the group [logger] has no effect")
+        self.configure('[logger]\nfile-name = "caf.log"\n[scheduler]\nmax-threads = 3')
+        self.assertNotIn("'logger.", self.reload("'scheduler.max-threads' has changed, which needs a restart"))
+        self.stop()
+        for command in ("node", f"--config-file={self.configure()}"), ("up", f"--dir={self.dir}/up", f"--base-port={self.port}"):
+            self.assert_refused(harness.run(*command, "--set=scheduler.max-threads=3"), "under [scheduler] in the node's configuration file")
+
     def test_a_reload_while_the_node_first_reads_its_configuration_waits_for_the_start(self):
         pipe = self.dir / "slow.conf"
         os.mkfifo(pipe)

@@ -139,6 +139,8 @@ pid_t ensemble_node::pid() const {
 }
 
 ensemble plan_ensemble(const fs::path& directory, const ensemble_plan& plan) {
+  for (const auto& setting : plan.settings)
+    if (const auto refusal = refusal_of_other_group(setting)) throw usage_error(*refusal);
   if (plan.nodes < 1 || plan.nodes > 255) throw usage_error("--nodes must be from 1 to 255");
   if (plan.base_port < 1 || plan.base_port + plan.nodes - 1 > 65535) {
     throw usage_error("--base-port: client ports " + std::to_string(plan.base_port) + " to " +

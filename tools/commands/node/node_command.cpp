@@ -215,11 +215,19 @@ void start_as_recorded(const node_options& options) {
   replace_process(own_program(), std::move(words));
 }
 
+void warn_of_caf_logger(const caf_settings& of_caf) {
+  const auto is_of_logger = [](const auto& setting) { return setting.first.starts_with("logger."); };
+  if (CAF_LOG_LEVEL != CAF_LOG_LEVEL_QUIET || std::ranges::none_of(of_caf, is_of_logger)) return;
+  spdlog::warn(
+      "the group [logger] has no effect, because CAF was built without logging; set 'log-level' under [troupe]");
+}
+
 int run(node_config& config, node_actor_config& caf, const reload_source& source) {
   hold_signals();
   if (!config.pid_file.empty()) write_pid(config.pid_file, ::getpid());
   const auto log = open_log(config);  // outlives the thread that writes it, which spdlog::shutdown() joins
   explain_crashes(config.data_dir);
+  warn_of_caf_logger(source.caf_at_start);
   fit_connections(config);
   fit_memory(config);
   prepare_for_plugin_faults(config, caf);
@@ -300,7 +308,7 @@ int node_command(const node_options& options) {
   }
   const actors::start_flags flags{options.source.file(), !options.source.zoo_cfg.empty(), options.source.settings,
                                   options.source.definitions};
-  const reload_source source{loaded.config, [&options] { return load_again(options); }, flags};
+  const reload_source source{loaded.config, [&options] { return load_again(options); }, flags, loaded.of_caf};
   return run(loaded.config, caf, source);
 }
 

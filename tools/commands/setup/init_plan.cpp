@@ -102,6 +102,7 @@ std::vector<std::string> requested_settings(const init_request& request) {
   std::vector<std::string> lines;
   for (const auto& setting : request.settings) {
     if (setting.find('=') == std::string::npos) throw usage_error("--set=" + setting + " is not KEY=VALUE");
+    if (const auto refusal = refusal_of_other_group(setting)) throw usage_error(*refusal);
     const auto key = key_of_setting(setting);
     if (key == "backup" && request.repository) throw usage_error("give --repository or --set=backup, not both");
     const auto line = in_file_syntax(setting);
