@@ -74,6 +74,7 @@ struct ExtensionReport {
   kind @0 :UInt8;
   name @1 :Text;
   state @2 :UInt8;
+  build @3 :Text;
 }
 
 struct DiskUsage {

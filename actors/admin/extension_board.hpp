@@ -17,7 +17,7 @@ class extension_board {
   void set(const status::extension_report& report, clock::time_point from = {},
            clock::time_point until = clock::time_point::max()) {
     const std::lock_guard lock(mutex_);
-    entries_[{report.kind, report.name}] = {report.state, from, until};
+    entries_[{report.kind, report.name}] = {report.state, report.build, from, until};
   }
 
   std::vector<status::extension_report> get() const {
@@ -27,7 +27,7 @@ class extension_board {
     reports.reserve(entries_.size());
     for (const auto& [key, one] : entries_) {
       const bool applies = one.from <= now && now < one.until;
-      reports.push_back({key.first, key.second, applies ? one.state : status::extension_state::working});
+      reports.push_back({key.first, key.second, applies ? one.state : status::extension_state::working, one.build});
     }
     return reports;
   }
@@ -35,6 +35,7 @@ class extension_board {
  private:
   struct entry {
     status::extension_state state{};
+    std::string build{};
     clock::time_point from{};
     clock::time_point until{};
   };

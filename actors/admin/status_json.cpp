@@ -44,7 +44,10 @@ status_value links_value(const status::node_report& report) {
 status_value extensions_value(const status::node_report& report) {
   auto list = status_value::array();
   for (const auto& one : report.extensions.value_or(std::vector<status::extension_report>{}))
-    list.push_back({{"kind", name_of(one.kind)}, {"name", one.name}, {"state", name_of(one.state)}});
+    list.push_back({{"kind", name_of(one.kind)},
+                    {"name", one.name},
+                    {"state", name_of(one.state)},
+                    {"build", null_unless(!one.build.empty(), one.build)}});
   return null_unless(report.extensions.has_value(), std::move(list));
 }
 

@@ -1,12 +1,17 @@
 #include "actors/extension/node_types.hpp"
 
+#include <openssl/sha.h>
 #include <spdlog/spdlog.h>
 
+#include <array>
+#include <fstream>
+#include <sstream>
 #include <stdexcept>
 
 #include "actors/extension/node_actor_options.hpp"
 #include "actors/extension/plugin_loader.hpp"
 #include "actors/extension/quarantine.hpp"
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "cluster/extension/types/shipped.hpp"
 
@@ -37,6 +42,16 @@ struct registration final : plugin_registry {
   bool has_crashed = false;  ///< that plug-in, before the node restarted itself
 };
 
+std::string build_of(const std::filesystem::path& plugin) {
+  constexpr std::size_t shown_bytes = 6;
+  std::ostringstream content;
+  content << std::ifstream(plugin, std::ios::binary).rdbuf();
+  const auto bytes = std::move(content).str();
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  ::SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), digest.data());
+  return bytes_to_hex({reinterpret_cast<const char*>(digest.data()), shown_bytes});
+}
+
 void apply(const request_type_config& from, extension::limits& to) {
   to.request_bytes = from.request_bytes.value_or(to.request_bytes);
   to.reply_bytes = from.reply_bytes.value_or(to.reply_bytes);
@@ -55,6 +70,7 @@ node_types open_node_types(const node_config& config) {
   for (auto& file : config.plugins) {
     plugins.brings.clear();
     plugins.has_crashed = actors::recent_crashes(file.string()).last.has_value();
+    out.plugin_builds[file] = build_of(file);
     load_plugin(file, plugins);
     spdlog::info(fmt::format("plug-in {}: {}", file.string(), plugins.brings.empty() ? "nothing" : plugins.brings));
   }

@@ -2,6 +2,7 @@
 /// What a node is extended by: the request types that ship and those of its plug-ins, with the limits of its
 /// configuration; the types of in-node actors.
 
+#include <map>
 #include <memory>
 
 #include "actors/config/configuration.hpp"
@@ -13,6 +14,7 @@ namespace troupe {
 struct node_types {
   std::shared_ptr<extension::request_types> requests;
   node_actor_types actors;
+  std::map<std::filesystem::path, std::string> plugin_builds{};  ///< the first digits of each file's SHA-256
 };
 
 /// Loads the plug-ins. Throws std::runtime_error with one line that says what is wrong, also for an actor in the

@@ -289,8 +289,8 @@ class node_process {
       all_.mirror =
           spawn_mirror(system_, *mirror_thread_.loops().front(), config_, env_, stats_, std::move(*data.mirror));
     all_.zookeeper_probe = spawn<zookeeper_probe>(system_);
-    for (const auto& file : config_.plugins)  // The status needs no login, so it omits the directory.
-      stats_.extensions.set({status::extension_kind::plugin, file.filename().string()});
+    for (const auto& [file, build] : types_.plugin_builds)  // The status needs no login, so it omits the directory.
+      stats_.extensions.set({.kind = status::extension_kind::plugin, .name = file.filename(), .build = build});
     if (!config_.actors.empty()) {
       all_.feed = spawn<feed_actor>(system_, config_.chunk_bytes);
       node_actors_settings settings{.board = &stats_.extensions};

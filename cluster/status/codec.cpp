@@ -184,6 +184,7 @@ void write_extensions(wire::NodeReport::Builder to, const std::vector<extension_
     list[i].setKind(number_of(from[i].kind));
     list[i].setName(from[i].name.c_str());
     list[i].setState(number_of(from[i].state));
+    list[i].setBuild(from[i].build.c_str());
   }
 }
 
@@ -192,7 +193,7 @@ std::vector<extension_report> read(capnp::List<wire::ExtensionReport>::Reader fr
   to.reserve(limited(from, max_extensions).size());
   for (const auto one : from) {
     to.push_back({read_enum(one.getKind(), extension_kind::plugin), read_text(one.getName()),
-                  read_enum(one.getState(), extension_state::failing)});
+                  read_enum(one.getState(), extension_state::failing), read_text(one.getBuild())});
   }
   return to;
 }

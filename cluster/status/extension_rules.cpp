@@ -1,6 +1,7 @@
 /// Findings about custom request types and actors.
 
 #include <array>
+#include <map>
 #include <set>
 
 #include "base/text.hpp"
@@ -59,6 +60,29 @@ void diagnose_extensions_of(const ensemble_view& view, const node_entry& node, s
   }
 }
 
+/// Nodes of release 0.9.0 and earlier report no build, and are left out.
+void diagnose_builds(const ensemble_view& view, std::vector<finding>& out) {
+  std::map<std::string, std::map<std::string, std::string>> nodes_by_plugin_and_build;
+  for (const auto& node : view.nodes) {
+    if (!node.report || !node.report->extensions) continue;
+    for (const auto& one : *node.report->extensions)
+      if (!one.build.empty()) append_item(nodes_by_plugin_and_build[one.name][one.build], ", ", node_text(node.id));
+  }
+  std::string differences;
+  for (const auto& [plugin, builds] : nodes_by_plugin_and_build) {
+    if (builds.size() < 2) continue;
+    std::string list;
+    for (const auto& [build, nodes] : builds) append_item(list, "; ", build + " on " + nodes);
+    append_item(differences, ", ", plugin + " (" + list + ")");
+  }
+  if (differences.empty()) return;
+  finding found{"plugin-builds-differ", severity::info, 0, "the nodes run different builds of " + differences};
+  found.remedies.push_back(
+      {"Unless the difference is intended, give all nodes the same file, and restart those that run another build. "
+       "A build is the beginning of the file's SHA-256."});
+  out.push_back(std::move(found));
+}
+
 }  // namespace
 
 const char* name_of(extension_kind kind) {
@@ -75,6 +99,7 @@ void diagnose_extensions(const ensemble_view& view, std::vector<finding>& out) {
   const auto needed = extensions_of_voters(view);
   for (const auto& node : view.nodes)
     if (node.report && node.report->extensions) diagnose_extensions_of(view, node, needed, out);
+  diagnose_builds(view, out);
 }
 
 }  // namespace troupe::status

@@ -113,6 +113,7 @@ struct extension_report {
   extension_kind kind = extension_kind::actor;
   std::string name{};  ///< of a request type: NAME@VERSION
   extension_state state = extension_state::working;
+  std::string build{};  ///< of a plug-in: the first digits of its file's SHA-256; empty before release 0.10
 };
 
 const char* name_of(extension_kind);

@@ -1,6 +1,7 @@
 """Faults of plug-ins neither take the quorum nor stay unreported. Argument: the plug-in of plugins/crashing.cpp."""
 
 import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -145,6 +146,19 @@ class PluginFaults(unittest.TestCase):
         wait_for_finding(self.place, "request-type-suspended", "hangs@1 (its handler does not return)", leader)
         wait_for_finding(self.place, "plugin-missing", "request type computes@1", other)
         wait_for_finding(self.place, "actor-failing", "actor no-file", other)
+
+    def test_the_status_reports_different_builds_of_one_plugin(self):
+        self.start(3)
+        old = hashlib.sha256(self.plugin.read_bytes()).hexdigest()[:12]
+        self.plugin.write_bytes(self.plugin.read_bytes() + b"rebuilt")
+        new = hashlib.sha256(self.plugin.read_bytes()).hexdigest()[:12]
+        self.restart(1, {})
+        parts = f"{new} on node 1", f"{old} on node 2, node 3", f"2, 3 (build {old})"
+        harness.wait_until(lambda: all(map(harness.run("status", self.place)[1].__contains__, parts)), "the builds are reported")
+        self.assertIn("plugin-builds-differ", str(wait_for_status(self.place, bool, "there is a status")["findings"]))
+        for node in 2, 3:
+            self.restart(node, {})
+        wait_for_status(self.place, lambda now: "plugin-builds-differ" not in str(now["findings"]), "the builds are equal")
 
 
 if __name__ == "__main__":

@@ -92,18 +92,21 @@ std::string links_text(const status::ensemble_view& view) {
 }
 
 std::string extensions_text(const status::ensemble_view& view) {
-  std::map<std::pair<status::extension_kind, std::string>, std::string> nodes_of;
+  std::map<std::tuple<status::extension_kind, std::string, std::string>, std::string> nodes_of;
   for (const auto& node : view.nodes) {
     if (!node.report || !node.report->extensions) continue;
     for (const auto& one : *node.report->extensions) {
       const auto state = one.state == status::extension_state::working ? "" : fmt::format(" ({})", name_of(one.state));
-      append_item(nodes_of[{one.kind, one.name}], ", ", std::to_string(node.id) + state);
+      append_item(nodes_of[{one.kind, one.name, one.build}], ", ", std::to_string(node.id) + state);
     }
   }
   if (nodes_of.empty()) return {};
   auto text = "\n" + fmt::format(extension_row_format, "extension", "name", "nodes");
-  for (const auto& [extension, nodes] : nodes_of)
-    text += fmt::format(extension_row_format, name_of(extension.first), printable(extension.second), nodes);
+  for (const auto& [extension, nodes] : nodes_of) {
+    const auto& [kind, name, build] = extension;
+    text += fmt::format(extension_row_format, name_of(kind), printable(name),
+                        build.empty() ? nodes : nodes + " (build " + printable(build) + ")");
+  }
   return text;
 }
 
