@@ -1,4 +1,5 @@
-// box_office PLUGIN: starts a node and three server processes, and buys tickets while it kills one server and then replaces all.
+// box_office PLUGIN [--tls CA CERTIFICATE]: starts a node and three server processes, and buys tickets while it kills one server and
+// then replaces all. With --tls, the servers and the customer talk to each other over TLS.
 
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -37,8 +38,13 @@ caf::behavior printer() {
   return {[](const std::string& buyer, const std::string& seat) { return buyer + " has seat " + seat; }};
 }
 
-/// At SIGTERM the registry is destroyed. That is a planned stop, which fails no request.
-void serve(const std::string& nodes) {
+caf::actor_system_config& configure(caf::actor_system_config& config, const std::vector<std::string>& tls) {
+  if (tls.empty()) return named::prepare(config);
+  return named::prepare(config, {.authorities = tls[1], .certificate = tls[2]});
+}
+
+/// At SIGTERM it performs a planned stop, which fails no request. Returns false if that stop may have lost a message.
+bool serve(const std::string& nodes, const std::vector<std::string>& tls) {
   sigset_t stop_signals;
   ::sigemptyset(&stop_signals);
   ::sigaddset(&stop_signals, SIGTERM);
@@ -46,7 +52,7 @@ void serve(const std::string& nodes) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
 
   caf::actor_system_config config;
-  caf::actor_system system{named::prepare(config)};
+  caf::actor_system system{configure(config, tls)};
   client::connections links{system};
   const auto zk = links.spawn({.nodes = {nodes}, .session_timeout = 4s});
   named::registry names{system, zk, {.listen_host = "127.0.0.1"}};
@@ -54,6 +60,7 @@ void serve(const std::string& nodes) {
   names.service("/box/printers", system.spawn(printer));
   int received = 0;
   ::sigwait(&stop_signals, &received);
+  return names.stop().is_lossless();
 }
 
 struct customer {
@@ -107,18 +114,24 @@ int deploy(std::vector<int>& servers, const std::function<int()>& start_server, 
 }
 
 int main(int argc, char** argv) {
-  if (argc == 3) {  // A server: box_office serve NODES
-    serve(argv[2]);
-    return 0;
+  const bool is_server =
+      argc > 2 && std::string_view(argv[1]) == "serve";  // box_office serve NODES [--tls CA CERTIFICATE]
+  const std::vector<std::string> tls(argv + std::min(argc, is_server ? 3 : 2), argv + argc);
+  if (!tls.empty() && (tls.size() != 3 || tls[0] != "--tls")) {
+    std::cerr << "usage: box_office PLUGIN [--tls CA CERTIFICATE]" << std::endl;
+    return 2;
   }
-  const troupe::testing::ensemble node({.plugins = {argc > 1 ? argv[1] : "libtickets.so"}});
-  const auto start_server = [&] {
-    return troupe::spawn_process({"/proc/self/exe", {argv[0], "serve", node.connect_string()}});
-  };
-  std::vector servers{start_server(), start_server(), start_server()};
+  if (is_server) return serve(argv[2], tls) ? 0 : 1;
 
   caf::actor_system_config config;
-  caf::actor_system system{named::prepare(config)};
+  configure(config, tls);
+  const troupe::testing::ensemble node({.plugins = {argc > 1 ? argv[1] : "libtickets.so"}});
+  std::vector<std::string> arguments{argv[0], "serve", node.connect_string()};
+  arguments.insert(arguments.end(), tls.begin(), tls.end());
+  const auto start_server = [&] { return troupe::spawn_process({"/proc/self/exe", arguments}); };
+  std::vector servers{start_server(), start_server(), start_server()};
+
+  caf::actor_system system{config};
   client::connections links{system};
   const auto zk = links.spawn({.nodes = {node.connect_string()}, .log = nullptr});
   named::registry names{system, zk, {.log = nullptr}};

@@ -113,6 +113,27 @@ struct process {
   std::vector<caf::actor> members;
 };
 
+/// A registry whose log the test can read.
+struct logged_registry {
+  logged_registry(process& owner, std::chrono::milliseconds time_to_stop)
+      : names(owner.system, owner.zk, {.time_to_stop = time_to_stop, .log = [this](std::string_view line) {
+                                         const std::lock_guard lock(mutex);
+                                         text.append(line).append("\n");
+                                       }}) {}
+  bool has_logged(const std::string& part) {
+    const std::lock_guard lock(mutex);
+    return text.find(part) != std::string::npos;
+  }
+
+  std::mutex mutex;
+  std::string text;
+  named::registry names;
+};
+
+caf::behavior count_numbers(caf::event_based_actor*, std::atomic<int>* count) {
+  return {[count](int) { ++*count; }};
+}
+
 std::string text_of(const caf::error& error) { return client::failure_of(error).what(); }
 
 bool has(const caf::error& error, const std::string& part) { return text_of(error).find(part) != std::string::npos; }
@@ -289,6 +310,9 @@ TEST_CASE("arguments that cannot work are refused with a remedy") {
   CHECK_THROWS_WITH(named::registry(p.system, p.zk, {.listen_host = "0.0.0.0"}), Contains("advertised_host"));
   CHECK_THROWS_WITH(named::registry(p.system, p.zk).service("/s", p.zk), Contains("listen_host"));
   CHECK_THROWS_WITH(p.names->proxy("relative"), Contains("is not a znode path"));
+  caf::actor_system_config config;
+  CHECK_THROWS_WITH(named::prepare(config, {.certificate = "app.pem"}), Contains("tls_options::authorities"));
+  CHECK_THROWS_WITH(named::prepare(config, {"missing.pem", "missing.pem"}), Contains("missing.pem"));
   using unknown = caf::typed_actor<caf::replies_to<client::sync>::with<int>>;
   CHECK_THROWS_WITH(p.names->proxy<unknown>("/s"), Contains("add_message_type"));
 }
@@ -349,6 +373,76 @@ TEST_CASE("a busy singleton that is stopped handles what it has, and its success
   CHECK(handled_by_first >= 1);
   first.self->wait_for(offer);
   CHECK(*user.ask<int>(proxy, 21) == 42);
+}
+
+TEST_CASE("the reports of a stopping process reach the successor of its own singleton") {
+  std::atomic<int> reports = 0;
+  process second;
+  {
+    process first;
+    const auto tally = first.names->proxy("/reports/tally");
+    const auto old_tally = first.system.spawn(count_numbers, &reports);
+    first.names->singleton("/reports/tally", [&](const named::leadership&) { return old_tally; });
+    first.self->send(tally, 0);
+    wait_until([&] { return reports == 1; });
+    first.names->service("/reports/workers", first.system.spawn([=](caf::event_based_actor* self) -> caf::behavior {
+      self->monitor(old_tally);
+      self->set_exit_handler([](caf::exit_msg&) {});
+      self->set_down_handler([=](caf::down_msg&) {
+        for (int i = 0; i < 10; ++i) self->send(tally, i);
+        self->quit();
+      });
+      return {[](int) {}};
+    }));
+    auto stopping = std::async(std::launch::async, [&] { return first.names->stop(); });
+    first.self->wait_for(old_tally);
+    wait_until(
+        [&] { return first.ask<client::children>(first.zk, client::get_children{"/reports/tally"})->names.empty(); });
+    second.names->singleton("/reports/tally",
+                            [&](const named::leadership&) { return second.system.spawn(count_numbers, &reports); });
+    CHECK(stopping.get().is_lossless());
+    CHECK_THROWS_WITH(first.names->proxy("/reports/tally"), Contains("the registry is stopped"));
+  }
+  wait_until([&] { return reports == 11; });
+}
+
+TEST_CASE("the log has the total of the dropped messages, and a stop reports what it has dropped") {
+  process user;
+  logged_registry own(user, 0ms);
+  const auto hasty = own.names.proxy("/nobody", {.max_messages = 1});
+  for (int i = 0; i <= 50; ++i) user.self->send(hasty, i);
+  wait_until([&] { return own.has_logged("messages (50 so far)"); });
+  const auto report = own.names.stop();
+  CHECK(report.dropped_messages == 1);
+  CHECK_FALSE(report.is_lossless());
+  CHECK(own.has_logged("(51 so far): the proxy has ended before it reached an actor"));
+  CHECK(own.has_logged("the stop has dropped 1 messages"));
+}
+
+TEST_CASE("a worker reaches a caller by the caller's path, after the singleton between them has stopped") {
+  process caller;
+  process worker;
+  std::optional<process> middle(std::in_place);
+  std::atomic<int> reports = 0;
+  caller.names->service("/through/callers/ann", caller.system.spawn(count_numbers, &reports));
+  worker.names->service("/through/workers",
+                        worker.system.spawn([inbox = caf::actor_cast<caf::actor>(worker.self)]() -> caf::behavior {
+                          return {[inbox](const std::string& path) { caf::anon_send(inbox, path); }};
+                        }));
+  middle->names->singleton("/through/office", [&](const named::leadership&) {
+    return middle->system.spawn([workers = middle->names->proxy("/through/workers")]() -> caf::behavior {
+      return {[workers](const std::string& path) {
+        caf::anon_send(workers, path);
+        return path;
+      }};
+    });
+  });
+  REQUIRE(static_cast<bool>(
+      caller.ask<std::string>(caller.names->proxy("/through/office"), std::string("/through/callers/ann"))));
+  middle.reset();
+  const auto reply_to = worker.names->proxy(worker.next<std::string>());
+  for (int i = 0; i < 20; ++i) worker.self->send(reply_to, i);
+  wait_until([&] { return reports == 20; });
 }
 
 TEST_CASE("a withdrawn member's late replies count, also across processes without heartbeats") {

@@ -2,13 +2,16 @@
 
 This program moves into a new network namespace. A program either shares that network, as in one pod, or has its own, with a port of
 a bridge. The node listens on the loopback address of the test's network, which the other networks reach through the bridge.
+The kernel may lack netem, so a slow link leads through VDE's wirefilter.
 """
 
 import collections
 import ctypes
 import os
 import pathlib
+import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -27,16 +30,17 @@ ROUTE_LOOPBACK = "/proc/sys/net/ipv4/conf/all/route_localnet"
 IDS_PER_CUSTOMER = 21_000_000  # A multiple of the numbers of proxies and keys in trial.cpp.
 ENDS = ("replied", "confused", "unknown", "undelivered")
 CURE = "troupe::named::prepare"
+DELAY_MS = 10
 
-# Runs in the new network of a program, as its process 1. The arguments are the number of the program, and the test's process.
+# Runs in the new network of a program, as its process 1. The arguments are the number of the program, the test's process and the bridge.
 JOIN_BRIDGE = f"""
 ip link add eth0 type veth peer name port$0 netns /proc/$1/ns/net
-nsenter --net=/proc/$1/ns/net ip link set port$0 master bridge0 up
+nsenter --net=/proc/$1/ns/net ip link set port$0 master $2 up
 echo 1 > {ROUTE_LOOPBACK}
 ip address add 192.0.2.$0/24 dev eth0
 ip link set eth0 up
 ip route add 127.0.0.1 via 192.0.2.254
-shift
+shift 2
 exec "$@"
 """
 
@@ -72,15 +76,39 @@ class Containers(secured.SecuredTest):
         for name in "office", "printers", "ledger":
             self.admin.create(f"{self.root}/{name}", acl=self.acl)
 
-    def start(self, role, *settings, own_network):
+    def slow_link(self, number):
+        """Returns a new bridge that reaches bridge0 with a delay in each direction, at 100 Mbit/s."""
+        if not shutil.which("wirefilter") or not shutil.which("vde_switch"):
+            self.skipTest("vde-switch and vde-wirefilter are not installed")
+        bridge, near, far = (f"{name}{number}" for name in ("slow", "near", "far"))
+        ip(f"link add {bridge} up type bridge")
+        for tap, master in (near, bridge), (far, "bridge0"):
+            ip(f"tuntap add {tap} mode tap")
+            ip(f"link set {tap} master {master} up")
+        hub = os.path.join(self.directory, bridge)
+        self.run_until_end("vde_switch", "--hub", "--tap", near, "--sock", hub)
+        wait_until(lambda: os.path.exists(hub + "/ctl"), "the hub listens")
+        self.run_until_end("wirefilter", "-v", f"{hub}:tap://{far}", "-d", str(DELAY_MS), "-b", "12500000")
+        return bridge
+
+    def run_until_end(self, *command):
+        child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+        self.addCleanup(child.communicate)
+        self.addCleanup(child.kill)
+
+    def start(self, role, *settings, own_network, is_slow=False, tls=True, certificate=None, root=""):
+        """With `tls`, the program reaches other programs with `certificate`, or else with the one with which it logs in."""
         type(self).programs += 1
         number = self.programs
         host, port = self.ensemble.address(1)
         command = ["unshare", "--pid", "--kill-child"]
         if own_network:
-            command += ["--net", "sh", "-ec", JOIN_BRIDGE, str(number), str(os.getpid())]
+            bridge = self.slow_link(number) if is_slow else "bridge0"
+            command += ["--net", "sh", "-ec", JOIN_BRIDGE, str(number), str(os.getpid()), bridge]
             settings += (f"host=192.0.2.{number}",)
-        command += [TRIAL, role, f"{host}:{port + 1000}{self.root}", *settings, "ca=" + self.ensemble.ca,
+        if tls:
+            settings += ("actor-certificate=" + (certificate or self.ensemble.certificate("app")),)
+        command += [TRIAL, role, f"{host}:{port + 1000}{self.root}{root}", *settings, "ca=" + self.ensemble.ca,
                     "certificate=" + self.ensemble.certificate("app"), f"first-id={number * IDS_PER_CUSTOMER}",
                     "session-timeout=20", "buffer-timeout=600", "reply-timeout=600"]
         process = Process(command, os.path.join(self.directory, str(number)))
@@ -132,16 +160,16 @@ class Containers(secured.SecuredTest):
             self.assertEqual(ids, sorted(ids))
 
     def test_programs_with_equal_node_ids_get_their_own_replies_or_the_cure(self):
-        self.start("server", own_network=False)
+        self.start("server", own_network=False, tls=False)
         settings = ("prepare=no", "buffer-timeout=2", "reply-timeout=2")
-        first = self.start("customer", *settings, own_network=False)
+        first = self.start("customer", *settings, own_network=False, tls=False)
         self.wait_for_service(first)
         last_served = max(int(id) for _, id in first.lines("replied"))
 
         def later_errors():
             return [" ".join(line) for line in first.lines("error") if int(line[1]) > last_served]
 
-        second = self.start("customer", *settings, own_network=False)
+        second = self.start("customer", *settings, own_network=False, tls=False)
         self.assertEqual(first.node_id, second.node_id)
         self.wait_for_service(second)
         wait_until(later_errors, "the first customer misses a reply")
@@ -168,6 +196,90 @@ class Containers(secured.SecuredTest):
         self.assertEqual(set(self.check_ends(customer)), {"replied", "unknown"})
         handled = [id for _, id, _ in server.lines("handled")]
         self.assertEqual(len(handled), len(set(handled)))
+
+    def start_peers(self):
+        """Two programs that will send to each other. Both have slow links, so they learn each other's address at the same time."""
+        peers = [self.start("peer", f"own=/{own}", f"other=/{other}", own_network=True, is_slow=True)
+                 for own, other in (("office", "printers"), ("printers", "office"))]
+        for name in "office", "printers":
+            wait_until(lambda: self.admin.get_children(f"{self.root}/{name}"), "the peer is registered")
+        return peers
+
+    def send(self, peer, count, size):
+        print(count, size, file=peer.child.stdin, flush=True)
+
+    def test_a_rolling_deployment_over_slow_links_fails_no_request(self):
+        old = self.start("server", own_network=True, is_slow=True)
+        customer = self.start("customer", own_network=True)
+        self.wait_for_service(customer)
+        new = self.start("server", own_network=True, is_slow=True)
+        wait_until(lambda: new.lines("printed"), "the new server prints")
+        self.stop(old)
+        self.wait_for_service(customer)
+        self.stop(customer)
+        self.assertEqual(set(self.check_ends(customer)), {"replied"}, customer.lines("error")[:3])
+
+    def test_a_stop_waits_until_the_last_messages_have_crossed_a_slow_link(self):
+        sender, receiver = self.start_peers()
+        self.send(sender, 500, 20_000)
+        self.stop(sender)
+        self.assertEqual(sender.lines("stopped", "log"), [["stopped", "0", "0"]])
+        self.stop(receiver)
+        self.assertEqual(receiver.lines("received"), [["received", str(id), "20000"] for id in range(1, 501)])
+
+    def test_a_stop_reports_a_receiver_that_has_not_confirmed(self):
+        sender, receiver = self.start_peers()
+        self.send(sender, 1, 1)
+        wait_until(lambda: receiver.lines("received"), "the peers are connected")
+        ip(f"link set {receiver.port} down")
+        self.send(sender, 1, 1)
+        self.stop(sender)
+        self.assertEqual(sender.lines("stopped"), [["stopped", "0", "1"]])
+        self.assertIn("the stop got no confirmation from 192.0.2.", " ".join(sender.lines("log")[-1]))
+
+    def test_programs_that_dial_each_other_together_connect_after_few_dials(self):
+        peers = self.start_peers()
+        before = [peer.dials() for peer in peers]
+        began = time.monotonic()
+        for peer in peers:
+            self.send(peer, 1, 1)
+        wait_until(lambda: all(peer.lines("received") for peer in peers), "both have a message")
+        dials = [peer.dials() - earlier for peer, earlier in zip(peers, before)]
+        print(f"connected after {time.monotonic() - began:.1f} s and {dials} dials")
+        self.assertLessEqual(max(dials), 3)
+
+    def test_a_program_without_a_certificate_of_the_ca_gets_no_reply_and_disturbs_nobody(self):
+        server = self.start("server", own_network=False)
+        customer = self.start("customer", own_network=False)
+        self.wait_for_service(customer)
+        printers = self.root + "/printers"
+        entry = self.admin.get(f"{printers}/{self.admin.get_children(printers)[0]}")[0].decode()
+        address = harness.parse(re.search(r"address=(.*)", entry)[1])[0]
+        for client, is_admitted in ("app", True), (None, False):
+            context = self.ensemble.tls_context(client)
+            context.check_hostname = False
+            with context.wrap_socket(socket.create_connection(address, 60)) as stream:
+                if is_admitted:
+                    self.assertTrue(stream.recv(1))
+                else:
+                    self.assertRaises(OSError, stream.recv, 1)
+
+        # A program of release 0.9.0 does not read the line "tls=1", and dials in clear text.
+        for name in "office", "printers":
+            self.admin.create(f"{self.root}/old/{name}/troupe-x-lease-1", entry.replace("tls=1\n", "").encode(), makepath=True)
+        foreign = os.path.join(self.directory, "foreign")
+        self.ensemble.tool("certs", "--dir=" + foreign, "intruder")
+        strangers = {"uses TLS, but this program does not": {"tls": False},
+                     "if that port uses TLS": {"tls": False, "root": "/old"},
+                     "no TLS handshake": {"certificate": foreign + "/intruder.pem"}}
+        for reason, options in strangers.items():
+            stranger = self.start("customer", "buffer-timeout=1", own_network=False, **options)
+            wait_until(lambda: [line for line in stranger.lines("error") if reason in " ".join(line)], "an error says: " + reason)
+            self.stop(stranger)
+            self.assertEqual(set(self.check_ends(stranger)), {"undelivered"})
+        self.stop(customer)
+        self.assertEqual(set(self.check_ends(customer)), {"replied"}, customer.lines("error")[:3])
+        self.assertEqual(len(server.lines("handled")), len(customer.lines("replied")))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
-/// The processes of faults.py and containers.py, which judge their lines: named_trial server|customer NODES [KEY=VALUE...].
-/// Both end with their standard input. `setting` reads the keys.
+/// The processes of faults.py and containers.py, which judge their lines: named_trial server|customer|peer NODES [KEY=VALUE...].
+/// All end with their standard input. `setting` reads the keys.
 
 #include <unistd.h>
 
@@ -124,6 +124,22 @@ void buy(caf::actor_system& system, const caf::actor& zk) {
   caf::scoped_actor(system)->wait_for(buyer);
 }
 
+/// Offers a member at `own`. A line of input is a number of messages and their size, which it sends to the member at `other`.
+void exchange(caf::actor_system& system, const caf::actor& zk) {
+  named::registry names{system, zk, {.listen_host = setting("host"), .log = [](auto line) { record("log", line); }}};
+  names.service(setting("own"), system.spawn([]() -> caf::behavior {
+    return {[](int id, const std::string& text) { record("received", id, text.size()); }};
+  }));
+  caf::actor other;
+  int id = 0;
+  for (std::size_t count = 0, size = 0; std::cin >> count >> size;) {
+    if (!other) other = names.proxy(setting("other"));
+    while (count-- > 0) caf::anon_send(other, ++id, std::string(size, 'x'));
+  }
+  const auto report = names.stop();
+  record("stopped", report.dropped_messages, report.unconfirmed.size());
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -131,7 +147,10 @@ int main(int argc, char** argv) {
   arguments.assign(argv + 3, argv + argc);
   caf::actor_system_config config;
   config.load<caf::io::middleman>().set("scheduler.policy", caf::atom("sharing"));
-  if (setting("prepare") != "no") named::prepare(config);
+  if (const auto certificate = setting("actor-certificate"); !certificate.empty())
+    named::prepare(config, {.authorities = setting("ca"), .certificate = certificate});
+  else if (setting("prepare") != "no")
+    named::prepare(config);
   caf::actor_system system{config};
   record("identity", ::getpid(), to_string(system.node()));
   client::connections links{system};
@@ -140,5 +159,6 @@ int main(int argc, char** argv) {
                           .log = nullptr};
   if (!setting("ca").empty()) options.tls = {.authorities = setting("ca"), .certificate = setting("certificate")};
   const auto zk = links.spawn(std::move(options));
-  std::string_view(argv[1]) == "server" ? serve(system, zk) : buy(system, zk);
+  const std::string_view role = argv[1];
+  (role == "server" ? serve : role == "peer" ? exchange : buy)(system, zk);
 }

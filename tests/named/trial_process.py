@@ -16,6 +16,12 @@ class Process:
     def term(self):
         return max((int(line[1]) for line in self.lines("elected")), default=0)
 
+    def dials(self):
+        """The TCP connections that have been opened in the network namespace of this process."""
+        with open(f"/proc/{self.child.pid}/net/snmp") as file:
+            names, values = (line.split() for line in file if line.startswith("Tcp:"))
+        return int(values[names.index("ActiveOpens")])
+
     def kill(self):
         self.child.kill()
         self.child.wait()

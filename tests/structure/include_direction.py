@@ -49,7 +49,7 @@ ALLOWED = {
     "actors/client": "actors/io actors/client/core",
     "actors/client/recipes": "actors/client actors/client/core actors/client/recipes/logic",
     "actors/client/named/logic": "actors/client/core actors/client/recipes/logic",
-    "actors/client/named": "actors/client actors/client/core actors/client/recipes actors/client/recipes/logic actors/client/named/logic",
+    "actors/client/named": "actors/io actors/client actors/client/core actors/client/recipes actors/client/recipes/logic actors/client/named/logic",
     "actors/operations/data": "cluster/tree actors/zkclient",
     "actors/operations/status": "cluster/members cluster/status",
     "actors/admin": "cluster/*",

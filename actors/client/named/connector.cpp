@@ -9,6 +9,7 @@
 #include <caf/send.hpp>
 
 #include "actors/client/named/inline_actor.hpp"
+#include "actors/client/named/socket_layer.hpp"
 #include "actors/client/named/tcp_dialer.hpp"
 
 namespace troupe::named {
@@ -37,6 +38,15 @@ void post(const caf::actor_addr& receiver, std::function<void(connector_actor&)>
     alive->enqueue(task_message(std::move(run)), nullptr);
 }
 
+/// CAF 0.17 counts a dialed connection as silent since the clock's epoch, so its next heartbeat would end the handshake.
+void restart_connection_timeout(const caf::actor& broker, caf::io::connection_handle connection) {
+  broker.home_system().middleman().backend().post([broker, connection] {
+    auto& state = *static_cast<caf::io::basp_broker*>(caf::actor_cast<caf::abstract_actor*>(broker));
+    if (const auto found = state.ctx.find(connection); found != state.ctx.end())
+      found->second.last_seen = state.clock().now();
+  });
+}
+
 }  // namespace
 
 class connector_actor final : public caf::event_based_actor {
@@ -52,7 +62,7 @@ class connector_actor final : public caf::event_based_actor {
           post(self, [from = element->sender, id = element->mid, content = element->move_content_to_message()](
                          connector_actor& owner) { owner.on_remote_message(from, id, content); });
         });
-    set_down_handler([this](caf::down_msg& down) { on_down(down.source); });
+    set_down_handler([this](caf::down_msg& down) { on_down(down.source, down.reason); });
     set_error_handler([](caf::error&) {});
     return {[this](const connector_task& task) { task.run(*this); }};
   }
@@ -75,11 +85,9 @@ class connector_actor final : public caf::event_based_actor {
     found->second.dialing.insert(number);
     if (found->second.receptionist) return look_up(number, found->second.receptionist);
     if (!is_new) return;
-    dialer_->dial(where, timeout, [self = address(), where, timeout](unique_fd socket, const std::string& why) {
-      post(self, [=, socket = std::make_shared<unique_fd>(std::move(socket))](connector_actor& connector) {
-        *socket ? connector.shake_hands(where, socket, timeout) : connector.fail_peer(where.text(), why);
-      });
-    });
+    const auto pause = pauses_.extract(where.text());
+    if (!pause) return open_connection(where, timeout);
+    after(pause.mapped(), [where, timeout](connector_actor& self) { self.open_connection(where, timeout); });
   }
 
   void drop(const link_owner* owner, link_number link) {
@@ -87,9 +95,19 @@ class connector_actor final : public caf::event_based_actor {
     if (found != tickets_by_link_.end()) forget(found->second);
   }
 
-  void keep_alive(const caf::node_id& peer) {
-    if (peer == node() || is_prepared(peer) || !closes_silent_connections(system())) return;
-    if (pinged_.insert(peer).second) ping_later(peer);
+  void on_caller(const caf::strong_actor_ptr& caller) {
+    keep_alive(caller->node());
+    if (const auto number = watch_process(caller)) confirmations_.add_caller(*number);
+  }
+
+  void on_stop_begun() { confirmations_.on_stop_begun(); }
+
+  void confirm(std::chrono::steady_clock::time_point deadline, peer_confirmations::handler then) {
+    const auto awaited = confirmations_.confirm(std::move(then));
+    for (const auto& [remote, number] : watched_)
+      if (awaited.contains(number)) send_ping(remote.node(), number);
+    after(std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()),
+          [](connector_actor& self) { self.confirmations_.on_timeout(); });
   }
 
  private:
@@ -106,23 +124,42 @@ class connector_actor final : public caf::event_based_actor {
   struct peer_process {
     caf::actor receptionist{};  ///< empty until the handshake is complete
     std::set<ticket> dialing{};
+    std::chrono::steady_clock::time_point dialed_at{};
+    std::chrono::milliseconds time_to_connect{0};
   };
+
+  void open_connection(const endpoint& where, std::chrono::milliseconds timeout) {
+    peers_.at(where.text()).dialed_at = std::chrono::steady_clock::now();
+    dialer_->dial(where, timeout, [self = address(), where, timeout](unique_fd socket, const std::string& why) {
+      post(self, [=, socket = std::make_shared<unique_fd>(std::move(socket))](connector_actor& connector) {
+        *socket ? connector.shake_hands(where, socket, timeout) : connector.fail_peer(where.text(), why);
+      });
+    });
+  }
 
   /// CAF gets a duplicate of the socket, so that a handshake without an answer can be ended here.
   void shake_hands(const endpoint& where, const std::shared_ptr<unique_fd>& socket, std::chrono::milliseconds timeout) {
-    const int duplicate = ::fcntl(socket->get(), F_DUPFD_CLOEXEC, 0);
-    if (duplicate < 0) return fail_peer(where.text(), std::generic_category().message(errno));
-    request(broker_, timeout, caf::connect_atom::value, system().middleman().backend().new_scribe(duplicate),
-            where.port)
+    unique_fd duplicate(::fcntl(socket->get(), F_DUPFD_CLOEXEC, 0));
+    if (!duplicate) return fail_peer(where.text(), std::generic_category().message(errno));
+    const auto failure = std::make_shared<std::atomic<unsigned long>>(0);
+    caf::io::scribe_ptr scribe;
+    try {
+      scribe = sockets_.connect(system(), std::move(duplicate), failure);
+    } catch (const std::runtime_error& error) {
+      return fail_peer(where.text(), sockets_.explain_handshake(error.what(), failure));
+    }
+    const auto connection = scribe->hdl();
+    request(broker_, timeout, caf::connect_atom::value, std::move(scribe), where.port)
         .then(
             [this, where](const caf::node_id& peer, const caf::strong_actor_ptr& published,
                           const std::set<std::string>&) {
               on_handshake(where.text(), peer, caf::actor_cast<caf::actor>(published));
             },
-            [this, where, socket](const caf::error& error) {
+            [this, where, socket, failure](const caf::error& error) {
               ::shutdown(socket->get(), SHUT_RDWR);
-              fail_peer(where.text(), "no handshake of CAF: " + system().render(error));
+              fail_peer(where.text(), sockets_.explain_handshake(system().render(error), failure));
             });
+    restart_connection_timeout(broker_, connection);
   }
 
   void on_handshake(const std::string& where, const caf::node_id& peer, const caf::actor& published) {
@@ -134,6 +171,8 @@ class connector_actor final : public caf::event_based_actor {
     monitor(published);
     auto& process = peers_.at(where);
     process.receptionist = published;
+    process.time_to_connect =
+        std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - process.dialed_at);
     for (const auto number : process.dialing) look_up(number, published);
   }
 
@@ -155,7 +194,11 @@ class connector_actor final : public caf::event_based_actor {
   }
 
   void on_remote_message(const caf::strong_actor_ptr& sender, caf::message_id id, const caf::message& content) {
-    if (id.is_response()) return on_lookup_reply(id.request_id().integer_value(), sender, content);
+    if (id.is_response()) {
+      // Pings and lookups take their numbers from one counter, so at most one of these two knows the number.
+      confirmations_.on_confirmed(id.request_id().integer_value());
+      return on_lookup_reply(id.request_id().integer_value(), sender, content);
+    }
     if (!content.match_elements<caf::leave_atom, ticket>()) return;
     const auto number = content.get_as<ticket>(1);
     const auto found = attachments_.find(number);
@@ -176,6 +219,8 @@ class connector_actor final : public caf::event_based_actor {
     auto& process = peers_.at(made.to.address.text());
     if (!target) return fail(number, "the process does not run this actor" + advice_for(process.receptionist.node()));
     process.dialing.erase(number);
+    if (const auto peer = watch_process(caf::actor_cast<caf::strong_actor_ptr>(process.receptionist)))
+      confirmations_.add_receiver(*peer, made.to.address.text());
     made.target = target;
     if (made.to.drains) made.offer = sender;
     auto& tickets = tickets_by_target_[target.address()];
@@ -184,15 +229,42 @@ class connector_actor final : public caf::event_based_actor {
     made.owner->on_connected(made.link, target);
   }
 
-  void on_down(const caf::actor_addr& ended) {
+  /// `remote` stands for the registry of its process. Returns a number for `confirmations_` if that registry is new.
+  std::optional<ticket> watch_process(const caf::strong_actor_ptr& remote) {
+    if (!remote || remote->node() == node()) return std::nullopt;
+    const auto key = caf::actor_cast<caf::actor_addr>(remote);
+    if (!watched_.try_emplace(key, last_ticket_ + 1).second) return std::nullopt;
+    // A monitor would be removed by the `demonitor` of `fail_peer`.
+    remote->get()->attach_functor([self = address(), key](const caf::error& reason) {
+      post(self, [key, is_lost = reason == caf::exit_reason::remote_link_unreachable](connector_actor& owner) {
+        owner.confirmations_.remove(owner.watched_.extract(key).mapped(), is_lost);
+      });
+    });
+    return ++last_ticket_;
+  }
+
+  /// If two processes dial each other at the same time, CAF closes both connections as redundant. The process with the higher node ID
+  /// then lets the other one go first, or else their retries would collide too.
+  void yield_next_dial(const std::string& where, const peer_process& process) {
+    if (process.dialing.empty() || node() <= process.receptionist.node()) return;
+    pauses_[where] = std::min(2 * process.time_to_connect, std::chrono::milliseconds(1'000));
+    after(std::chrono::seconds(2), [where](connector_actor& self) { self.pauses_.erase(where); });
+  }
+
+  void on_down(const caf::actor_addr& ended, const caf::error& reason) {
+    const bool is_lost = reason == caf::exit_reason::remote_link_unreachable;
     if (const auto found = tickets_by_target_.find(ended); found != tickets_by_target_.end()) {
       const auto tickets = found->second;
-      for (const auto number : tickets) fail(number, "the actor has ended, or the connection is lost");
+      for (const auto number : tickets)
+        fail(number, is_lost ? "the connection is lost (CAF also closes it if one message takes longer than "
+                               "middleman.connection-timeout to arrive)"
+                             : "the actor has ended");
     }
     for (auto next = peers_.begin(); next != peers_.end();) {
       const auto& [where, process] = *next++;
-      if (process.receptionist && process.receptionist.address() == ended)
-        fail_peer(std::string(where), "the connection was closed" + advice_for(ended.node()));
+      if (!process.receptionist || process.receptionist.address() != ended) continue;
+      if (is_lost) yield_next_dial(where, process);
+      fail_peer(std::string(where), "the connection was closed" + advice_for(ended.node()));
     }
   }
 
@@ -231,10 +303,20 @@ class connector_actor final : public caf::event_based_actor {
   }
 
   /// The other process has no actor with this name, so its I/O thread answers with an error, even if all its workers are busy.
-  void ping(const caf::node_id& peer) {
+  void send_ping(const caf::node_id& peer, ticket number) {
     send_from_return_address(
-        broker_, caf::make_message_id(++last_ticket_),
+        broker_, caf::make_message_id(number),
         caf::make_message(caf::forward_atom::value, peer, caf::atom("TroupePing"), caf::message{}));
+  }
+
+  /// Keeps the connection to this process open if the process sends no heartbeats.
+  void keep_alive(const caf::node_id& peer) {
+    if (peer == node() || is_prepared(peer) || !closes_silent_connections(system())) return;
+    if (pinged_.insert(peer).second) ping_later(peer);
+  }
+
+  void ping(const caf::node_id& peer) {
+    send_ping(peer, ++last_ticket_);
     request(broker_, caf::infinite, caf::get_atom::value, peer)
         .then([this](const caf::node_id& asked, const std::string&, std::uint16_t port) {
           if (port != 0) return ping_later(asked);
@@ -259,14 +341,18 @@ class connector_actor final : public caf::event_based_actor {
   }
 
   std::unique_ptr<tcp_dialer> dialer_;
+  const socket_layer& sockets_ = socket_layer_of(system());
   caf::actor broker_;
   caf::actor return_address_;  ///< Other processes see this actor, because its ID is random.
   ticket last_ticket_ = 0;
   std::map<ticket, attachment> attachments_;
   std::map<std::pair<const link_owner*, link_number>, ticket> tickets_by_link_;
   std::map<caf::actor_addr, std::set<ticket>> tickets_by_target_;
-  std::map<std::string, peer_process> peers_;  ///< by HOST:PORT
+  std::map<std::string, peer_process> peers_;                ///< by HOST:PORT
+  std::map<std::string, std::chrono::milliseconds> pauses_;  ///< before the next dial, by HOST:PORT
   std::set<caf::node_id> pinged_;
+  peer_confirmations confirmations_;
+  std::map<caf::actor_addr, ticket> watched_;  ///< the peers of `confirmations_`
 };
 
 caf::mailbox_element_ptr connector::dial(std::shared_ptr<link_owner> owner, link_number link, announcement to,
@@ -280,8 +366,19 @@ caf::mailbox_element_ptr connector::drop(std::shared_ptr<link_owner> owner, link
   return task_message([owner = std::move(owner), link](connector_actor& self) { self.drop(owner.get(), link); });
 }
 
-void connector::keep_alive(const caf::node_id& peer) const {
-  receiver_->enqueue(task_message([peer](connector_actor& self) { self.keep_alive(peer); }), nullptr);
+void connector::on_caller(caf::strong_actor_ptr caller) const {
+  receiver_->enqueue(task_message([caller = std::move(caller)](connector_actor& self) { self.on_caller(caller); }),
+                     nullptr);
+}
+
+void connector::on_stop_begun() const {
+  receiver_->enqueue(task_message([](connector_actor& self) { self.on_stop_begun(); }), nullptr);
+}
+
+void connector::confirm(std::chrono::steady_clock::time_point deadline, peer_confirmations::handler then) const {
+  receiver_->enqueue(
+      task_message([deadline, then = std::move(then)](connector_actor& self) { self.confirm(deadline, then); }),
+      nullptr);
 }
 
 connector_owner::connector_owner(caf::actor_system& system)

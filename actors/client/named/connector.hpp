@@ -3,7 +3,7 @@
 ///
 /// Owns    one connection attempt for each address, the attachments of the proxies, and the monitors of their targets
 /// Takes   dials and drops of proxies; the replies and stop requests of offers
-/// Sends   pings to processes without heartbeats, whose connections CAF would otherwise close as silent
+/// Sends   pings to processes without heartbeats, whose connections CAF would otherwise close as silent, and to all at a stop
 /// Exits   with its connector_owner
 
 #include <caf/actor.hpp>
@@ -11,6 +11,7 @@
 #include <chrono>
 #include <memory>
 
+#include "actors/client/named/logic/peer_confirmations.hpp"
 #include "actors/client/named/logic/router_effects.hpp"
 
 namespace troupe::named {
@@ -37,8 +38,12 @@ class connector {
   static caf::mailbox_element_ptr drop(std::shared_ptr<link_owner>, link_number);
   const caf::strong_actor_ptr& receiver() const { return receiver_; }
 
-  /// Keeps the connection to this process open if the process sends no heartbeats.
-  void keep_alive(const caf::node_id&) const;
+  /// The connector of another process has sent a lookup.
+  void on_caller(caf::strong_actor_ptr) const;
+
+  /// The steps of peer_confirmations. `then` is called on the connector's thread.
+  void on_stop_begun() const;
+  void confirm(std::chrono::steady_clock::time_point deadline, peer_confirmations::handler then) const;
 
  private:
   caf::strong_actor_ptr receiver_;

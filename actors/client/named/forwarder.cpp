@@ -75,6 +75,7 @@ router_settings forwarder::settings_for_router() {
           .buffer_ms = client::capped(setup_.options.buffer_timeout).count(),
           .reply_ms = client::capped(setup_.options.reply_timeout).count(),
           .has_heartbeats = closes_silent_connections(system_),
+          .uses_tls = setup_.uses_tls,
           .first_turn = recipes::child(setup_.path, "troupe-" + recipes::random_token()),
           .matches = [this](message_number number, const std::string& signature) {
             return has_arguments_of(system_, held_.at(number).message->content(), signature);
@@ -93,7 +94,9 @@ void forwarder::close() {
   std::unique_lock lock(mutex_);
   const auto controller = std::exchange(controller_, nullptr);
   const auto return_address = std::exchange(return_address_, nullptr);
+  const auto last_drops = drops_.due_ms() ? drops_.take_line(steady_ms()) : std::string();
   lock.unlock();
+  if (!last_drops.empty()) setup_.log(last_drops);
   if (return_address) inline_actor::end(return_address, {});
 }
 
@@ -176,7 +179,7 @@ void forwarder::on_stopping(link_number link) {
 void forwarder::carry_out(std::unique_lock<std::mutex> lock, router_effects& fx, caf::execution_unit* unit) {
   for (const auto& verdict : fx.verdicts) {
     if (verdict.link == 0)
-      finish(verdict, fx);
+      finish(verdict);
     else if (verdict.is_copy)
       forward_copy(verdict.message, links_.at(verdict.link));
     else
@@ -191,6 +194,11 @@ void forwarder::carry_out(std::unique_lock<std::mutex> lock, router_effects& fx,
     if (auto dropped = links_.extract(link)) outbox_.back().former_target = std::move(dropped.mapped());
   }
   if (fx.tick_at_ms) schedule_tick(*fx.tick_at_ms);
+  if (controller_ && router_.is_drained() && !std::exchange(was_drained_, true))
+    outbox_.push_back({caf::actor_cast<caf::strong_actor_ptr>(controller_),
+                       caf::make_mailbox_element(nullptr, caf::make_message_id(), {},
+                                                 caf::exit_msg{{}, caf::exit_reason::user_shutdown})});
+  log_drops(fx);
   drain(lock, unit);
   lock.unlock();
   for (const auto& line : fx.notes) setup_.log(line);
@@ -236,7 +244,7 @@ void forwarder::notify_follower(const std::vector<router_effects::member_change>
                      caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::move(event))});
 }
 
-void forwarder::finish(const router_effects::verdict& verdict, router_effects& fx) {
+void forwarder::finish(const router_effects::verdict& verdict) {
   auto failed = std::move(held_.extract(verdict.message).mapped());
   if (failed.from.id.is_request()) {
     const bool may_be_misrouted = verdict.code == client::code::connection_loss && !is_prepared(system_.node());
@@ -246,10 +254,24 @@ void forwarder::finish(const router_effects::verdict& verdict, router_effects& f
   // An error message would end a sender that expects none.
   outbox_.push_back({nullptr, nullptr, std::move(failed)});
   if (verdict.code == 0) return;
-  ++dropped_;
-  if (steady_ms() < quiet_until_ms_) return;
-  quiet_until_ms_ = steady_ms() + 1'000;
-  fx.notes.push_back("dropped a message (" + std::to_string(dropped_) + " so far): " + verdict.why);
+  ++*setup_.dropped;
+  drops_.add(verdict.why);
+}
+
+/// The timer is not the controller's, because a proxy that has ended still drops messages.
+void forwarder::log_drops(router_effects& fx) {
+  const auto due_ms = drops_.due_ms();
+  if (!due_ms) return;
+  if (*due_ms <= steady_ms()) return fx.notes.push_back(drops_.take_line(steady_ms()));
+  if (std::exchange(has_drop_timer_, true)) return;
+  const auto timer = inline_actor::spawn(
+      system_, [weak = weak_from_this()](inline_actor&, caf::mailbox_element_ptr, caf::execution_unit*) {
+        if (const auto self = weak.lock())
+          self->apply([&](router&, std::int64_t, router_effects&) { self->has_drop_timer_ = false; });
+      });
+  system_.clock().schedule_message(
+      caf::actor_clock::time_point(std::chrono::milliseconds(*due_ms)), caf::actor_cast<caf::strong_actor_ptr>(timer),
+      caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, caf::tick_atom::value));
 }
 
 /// Does what caf::response_promise does.

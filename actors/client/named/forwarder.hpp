@@ -4,6 +4,7 @@
 /// Requests and replies pass on the threads of their senders, because two more trips through CAF's scheduler would take about as long as
 /// the network. Messages leave in the order of the verdicts, but never under the lock: CAF answers for an ended actor within `enqueue`.
 
+#include <atomic>
 #include <caf/actor.hpp>
 #include <caf/mailbox_element.hpp>
 #include <mutex>
@@ -11,6 +12,7 @@
 
 #include "actors/client/named/actor_aliases.hpp"
 #include "actors/client/named/connector.hpp"
+#include "actors/client/named/logic/drop_log.hpp"
 #include "actors/client/named/logic/router.hpp"
 #include "actors/client/named/options.hpp"
 
@@ -23,6 +25,9 @@ struct proxy_setup {
   connector peers;
   std::shared_ptr<actor_aliases> aliases{};
   std::function<void(const std::string&)> log{};
+  bool uses_tls = false;
+  std::shared_ptr<std::atomic<std::size_t>>
+      dropped{};  ///< counts the plain messages that all proxies of the registry drop
   bool is_broadcast = false;
   caf::actor_addr follower{};  ///< gets members_changed
 };
@@ -33,7 +38,8 @@ class forwarder final : public link_owner, public std::enable_shared_from_this<f
 
   forwarder(caf::actor_system&, proxy_setup);
 
-  /// `controller` gets a tick_atom when the router needs one. `return_address` is the sender of all forwarded requests.
+  /// `controller` gets a tick_atom when the router needs one. It gets an exit message when the router is drained.
+  /// `return_address` is the sender of all forwarded requests.
   void open(caf::actor controller, caf::actor return_address);
   void close();
 
@@ -74,7 +80,8 @@ class forwarder final : public link_owner, public std::enable_shared_from_this<f
   void forward(message_number, const caf::actor& target);
   void forward_copy(message_number, const caf::actor& target);
   void notify_follower(const std::vector<router_effects::member_change>&);
-  void finish(const router_effects::verdict&, router_effects&);
+  void finish(const router_effects::verdict&);
+  void log_drops(router_effects&);
   void answer(held request, caf::mailbox_element_ptr reply);
   caf::mailbox_element_ptr error_message(std::int32_t code, const std::string& why) const;
   void drain(std::unique_lock<std::mutex>&, caf::execution_unit*);
@@ -92,8 +99,9 @@ class forwarder final : public link_owner, public std::enable_shared_from_this<f
   message_number last_message_ = 0;
   std::vector<outgoing> outbox_;
   bool is_draining_ = false;
-  std::size_t dropped_ = 0;
-  std::int64_t quiet_until_ms_ = 0;
+  bool was_drained_ = false;
+  drop_log drops_;
+  bool has_drop_timer_ = false;
 };
 
 }  // namespace troupe::named

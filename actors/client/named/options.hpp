@@ -20,9 +20,25 @@ enum class blocked_singleton : std::uint8_t {
   wait,             ///< No successor starts until the actor has ended, unless this process loses its session.
 };
 
+/// The PEM files for TLS between named actors. They are read for each new connection.
+struct tls_options {
+  std::string authorities{};  ///< the CA certificates; each program with a certificate of one of them is admitted
+  std::string certificate{};  ///< of this program, which uses it as a server and as a client
+  std::string key{};          ///< unencrypted; empty: the key is in the file of the certificate
+};
+
+/// What a planned stop has lost. The log of the registry has the reasons.
+struct stop_report {
+  std::size_t dropped_messages = 0;  ///< plain messages that the proxies have dropped during the stop
+  /// The processes that did not confirm the last messages in time, or whose connections were lost during the stop.
+  std::vector<std::string> unconfirmed{};
+
+  bool is_lossless() const { return dropped_messages == 0 && unconfirmed.empty(); }
+};
+
 struct registry_options {
-  /// Where this process accepts connections of other processes. Whoever reaches that port can send any message to any actor of this
-  /// process. Empty: no port is opened, and the registry offers only proxies.
+  /// Where this process accepts connections of other processes. Without TLS, whoever reaches that port can send any message to any
+  /// actor of this process. Empty: no port is opened, and the registry offers only proxies.
   std::string listen_host{};
   std::uint16_t listen_port = 0;  ///< 0: any free port
   /// What other processes connect to, if that differs. A wildcard in `listen_host` needs `advertised_host`.

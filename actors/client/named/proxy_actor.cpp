@@ -43,7 +43,10 @@ class proxy_controller final : public recipes::recipe_actor {
   }
 
   caf::message_handler handlers() override {
-    return {[this](caf::tick_atom) { apply(&router::on_tick); }};
+    return {[this](caf::tick_atom) { apply(&router::on_tick); },
+            [this](caf::flush_atom) {
+              forwarder_->apply([](router& logic, std::int64_t, router_effects&) { logic.begin_drain(); });
+            }};
   }
 
   void on_gone(const caf::actor_addr&) override { stop_now(); }

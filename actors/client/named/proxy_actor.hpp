@@ -3,7 +3,7 @@
 ///
 /// The controller:
 /// Owns    the subscription to the path
-/// Takes   ticks
+/// Takes   ticks; flush_atom, after which it ends as soon as the proxy has delivered what it holds
 /// Exits   with the handle or the follower, with its client, or by an exit message; the handle then ends too
 
 #include <caf/actor.hpp>

@@ -1,9 +1,13 @@
 #include "actors/client/named/reception.hpp"
 
+#include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
+#include <caf/io/network/default_multiplexer.hpp>
+#include <caf/send.hpp>
 #include <stdexcept>
 
 #include "actors/client/named/inline_actor.hpp"
+#include "actors/client/named/socket_layer.hpp"
 
 namespace troupe::named {
 
@@ -16,7 +20,7 @@ void pass_to_offer(const actor_table& table, const connector& peers, caf::mailbo
   const bool is_lookup = content.match_elements<caf::get_atom, std::string>() ||
                          content.match_elements<caf::join_atom, std::string, std::uint64_t>();
   if (!is_lookup || !lookup->sender || !lookup->mid.is_request()) return;
-  peers.keep_alive(lookup->sender->node());
+  peers.on_caller(lookup->sender);
   if (const auto offer = table.find(content.get_as<std::string>(1))) return offer->enqueue(std::move(lookup), unit);
   lookup->sender->enqueue(caf::make_mailbox_element(nullptr, lookup->mid.response_id(), {}, caf::actor{}), unit);
 }
@@ -50,17 +54,24 @@ reception::reception(caf::actor_system& system, const registry_options& options,
       system, [table = table_, peers](inline_actor&, caf::mailbox_element_ptr lookup, caf::execution_unit* unit) {
         pass_to_offer(*table, peers, std::move(lookup), unit);
       });
-  const auto port = system.middleman().publish(receptionist_, options.listen_port, options.listen_host.c_str(), true);
-  if (!port)
+  const auto socket = caf::io::network::new_tcp_acceptor_impl(options.listen_port, options.listen_host.c_str(), true);
+  if (!socket)
     throw std::runtime_error("cannot listen at " + endpoint{options.listen_host, options.listen_port}.text() + ": " +
-                             system.render(port.error()) +
+                             system.render(socket.error()) +
                              "; listen_host must be an address of this machine, and listen_port must be free");
-  port_ = *port;
+  auto doorman = socket_layer_of(system).listen(system, unique_fd(*socket));
+  port_ = doorman->port();
+  caf::anon_send(system.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP")), caf::publish_atom::value,
+                 std::move(doorman), port_, caf::actor_cast<caf::strong_actor_ptr>(receptionist_),
+                 std::set<std::string>{});
   address_.port = options.advertised_port != 0 ? options.advertised_port : port_;
 }
 
-reception::~reception() {
-  system_.middleman().close(port_);
+reception::~reception() { close(); }
+
+void reception::close() {
+  if (port_ == 0) return;
+  system_.middleman().close(std::exchange(port_, 0));
   inline_actor::end(receptionist_, caf::exit_reason::user_shutdown);
 }
 

@@ -37,6 +37,9 @@ class reception {
   reception(const reception&) = delete;
   reception& operator=(const reception&) = delete;
 
+  /// Closes the port, but not the connections that it has accepted.
+  void close();
+
   const endpoint& address() const { return address_; }
   const std::shared_ptr<actor_table>& table() const { return table_; }
 

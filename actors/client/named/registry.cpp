@@ -2,6 +2,7 @@
 
 #include <caf/send.hpp>
 #include <condition_variable>
+#include <future>
 #include <map>
 #include <mutex>
 #include <stdexcept>
@@ -10,12 +11,16 @@
 #include "actors/client/local_receiver.hpp"
 #include "actors/client/named/offers.hpp"
 #include "actors/client/named/proxy_actor.hpp"
+#include "actors/client/named/socket_layer.hpp"
 #include "actors/client/recipes/logic/surroundings.hpp"
 #include "base/printable.hpp"
+#include "base/text.hpp"
 
 namespace troupe::named {
 
 namespace {
+
+using stop_clock = std::chrono::steady_clock;
 
 /// The actors of a registry that have not ended.
 class living_actors : public std::enable_shared_from_this<living_actors> {
@@ -24,6 +29,7 @@ class living_actors : public std::enable_shared_from_this<living_actors> {
     {
       const std::lock_guard lock(mutex_);
       actors_.emplace(one.id(), one);
+      if (ask_to_end_) ask_to_end_(one);
     }
     one->attach_functor([self = shared_from_this(), id = one.id()] {
       const std::lock_guard lock(self->mutex_);
@@ -34,13 +40,25 @@ class living_actors : public std::enable_shared_from_this<living_actors> {
   }
 
   /// An actor that takes longer goes on deleting its znode, until its client ends.
-  void stop_all(std::chrono::milliseconds timeout) {
-    std::unique_lock lock(mutex_);
-    for (const auto& [id, one] : actors_) caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
-    changed_.wait_for(lock, timeout, [this] { return actors_.empty(); });
+  void stop_all(stop_clock::time_point deadline) {
+    end_all(deadline, [](const caf::actor& one) { caf::anon_send_exit(one, caf::exit_reason::user_shutdown); });
+  }
+
+  /// Asks proxies to end once they have delivered what they hold.
+  void drain_all(stop_clock::time_point deadline) {
+    end_all(deadline, [](const caf::actor& one) { caf::anon_send(one, caf::flush_atom::value); });
   }
 
  private:
+  /// An actor that is added meanwhile is asked too, so that it does not hold up the stop.
+  void end_all(stop_clock::time_point deadline, const std::function<void(const caf::actor&)>& ask) {
+    std::unique_lock lock(mutex_);
+    for (const auto& [id, one] : actors_) ask(one);
+    ask_to_end_ = ask;
+    changed_.wait_until(lock, deadline, [this] { return actors_.empty(); });
+  }
+
+  std::function<void(const caf::actor&)> ask_to_end_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::map<caf::actor_id, caf::actor> actors_;
@@ -79,6 +97,7 @@ struct registry::implementation {
       : client(std::move(client_actor)),
         options(std::move(given)),
         aliases(std::make_shared<actor_aliases>(system)),
+        uses_tls(socket_layer_of(system).uses_tls()),
         peers(system) {
     if (!options.listen_host.empty()) port.emplace(system, options, peers.handle());
   }
@@ -90,8 +109,13 @@ struct registry::implementation {
     };
   }
 
+  std::string usable_path(std::string path) const {
+    if (is_stopped) throw std::invalid_argument("cannot use " + path + ": the registry is stopped; create a new one");
+    return recipes::checked_path(std::move(path));
+  }
+
   offer make_offer(const std::string& kind, std::string path, std::set<std::string> accepts) const {
-    path = recipes::checked_path(std::move(path));
+    path = usable_path(std::move(path));
     require_known_types(path, accepts);
     if (!port)
       throw std::invalid_argument("cannot offer the " + kind + " " + path +
@@ -100,7 +124,8 @@ struct registry::implementation {
             .entry = {.address = port->address(),
                       .actor = recipes::random_token(),
                       .accepts = std::move(accepts),
-                      .drains = true},
+                      .drains = true,
+                      .tls = uses_tls},
             .table = port->table(),
             .aliases = aliases,
             .time_to_stop = client::capped(options.time_to_stop),
@@ -108,7 +133,7 @@ struct registry::implementation {
   }
 
   proxy_setup make_proxy(std::string path, std::set<std::string> needs, proxy_options given) const {
-    path = recipes::checked_path(std::move(path));
+    path = usable_path(std::move(path));
     require_known_types(path, needs);
     const auto shortest = std::min({given.buffer_timeout, given.reply_timeout, given.connect_timeout});
     if (given.max_messages == 0 || shortest.count() <= 0)
@@ -118,7 +143,9 @@ struct registry::implementation {
             .options = std::move(given),
             .peers = peers.handle(),
             .aliases = aliases,
-            .log = log_for("proxy " + path)};
+            .log = log_for("proxy " + path),
+            .uses_tls = uses_tls,
+            .dropped = dropped};
   }
 
   caf::actor open(caf::actor_system& system, proxy_setup setup) const {
@@ -127,14 +154,59 @@ struct registry::implementation {
     return spawned.handle;
   }
 
+  /// The offered actors may need the proxies for their last requests. Each step leaves some time for the next ones.
+  stop_report stop() {
+    using namespace std::chrono_literals;
+    const auto deadline = stop_clock::now() + 2 * client::capped(options.time_to_stop) + 4s;
+    const auto dropped_before = dropped->load();
+    peers.handle().on_stop_begun();
+    offers->stop_all(deadline - 2s);
+    orphans->stop_all();
+    if (port) port->close();
+    proxies->drain_all(deadline - 1s);
+    proxies->stop_all(deadline - 500ms);
+    auto unconfirmed = confirm_deliveries(deadline);
+    stop_report result{dropped->load() - dropped_before, std::move(unconfirmed)};
+    log_losses(result);
+    is_stopped = true;
+    return result;
+  }
+
+  std::vector<std::string> confirm_deliveries(stop_clock::time_point deadline) const {
+    const auto promise = std::make_shared<std::promise<std::set<std::string>>>();
+    auto answer = promise->get_future();
+    peers.handle().confirm(deadline - std::chrono::milliseconds(100),
+                           [promise](const std::set<std::string>& unconfirmed) { promise->set_value(unconfirmed); });
+    if (answer.wait_until(deadline) != std::future_status::ready) return {"all processes (CAF's workers are blocked)"};
+    const auto unconfirmed = answer.get();
+    return {unconfirmed.begin(), unconfirmed.end()};
+  }
+
+  void log_losses(const stop_report& result) const {
+    const auto log = log_for("registry");
+    if (result.dropped_messages != 0)
+      log("the stop has dropped " + std::to_string(result.dropped_messages) +
+          " messages; the lines of the proxies have the reasons");
+    std::string names;
+    for (const auto& name : result.unconfirmed) append_item(names, ", ", name);
+    if (!names.empty())
+      log("the last messages may be lost, because the stop got no confirmation from " + names +
+          ". If the network is slow, increase time_to_stop");
+  }
+
   caf::actor client;
   registry_options options;
   std::shared_ptr<actor_aliases> aliases;
+  const bool uses_tls;
   connector_owner peers;
   std::optional<reception> port;
   std::shared_ptr<living_actors> offers = std::make_shared<living_actors>();
   std::shared_ptr<living_actors> proxies = std::make_shared<living_actors>();
   std::shared_ptr<orphaned_members> orphans = std::make_shared<orphaned_members>();
+  std::shared_ptr<std::atomic<std::size_t>> dropped = std::make_shared<std::atomic<std::size_t>>(0);
+  std::atomic<bool> is_stopped = false;
+  std::once_flag stop_once;
+  stop_report report;
 };
 
 registry::registry(caf::actor_system& system, caf::actor client, registry_options options) : system_(system) {
@@ -145,12 +217,11 @@ registry::registry(caf::actor_system& system, caf::actor client, registry_option
   impl_ = std::make_unique<implementation>(system, std::move(client), std::move(options));
 }
 
-/// The offered actors may need the proxies for their last requests.
-registry::~registry() {
-  constexpr std::chrono::seconds margin{2};
-  impl_->offers->stop_all(2 * client::capped(impl_->options.time_to_stop) + margin);
-  impl_->orphans->stop_all();
-  impl_->proxies->stop_all(margin);
+registry::~registry() { stop(); }
+
+stop_report registry::stop() {
+  std::call_once(impl_->stop_once, [this] { impl_->report = impl_->stop(); });
+  return impl_->report;
 }
 
 std::string registry::address() const { return impl_->port ? impl_->port->address().text() : std::string(); }

@@ -2,7 +2,7 @@
 /// The named actors of one process: the singletons and services that it offers, and its proxies for those of any process.
 ///
 /// Call `prepare` on the configuration of the actor system, and register all types in the messages there (add_message_type).
-/// Methods may be called from any thread. They return at once, and throw std::invalid_argument for arguments that cannot work.
+/// Methods may be called from any thread. All but `stop` return at once, and throw std::invalid_argument for arguments that cannot work.
 
 #include <caf/actor.hpp>
 #include <caf/actor_cast.hpp>
@@ -22,14 +22,15 @@ namespace troupe::named {
 /// With the heartbeats, CAF closes each of its connections that is silent for four seconds. The registry keeps its own connections to
 /// processes without heartbeats alive.
 caf::actor_system_config& prepare(caf::actor_system_config&);
+/// The same with TLS: the registries of this actor system talk only to programs that have a certificate of the CA. Host names are not
+/// checked. Throws std::invalid_argument for a missing option, and std::runtime_error for a file that cannot be used.
+caf::actor_system_config& prepare(caf::actor_system_config&, const tls_options&);
 
 class registry {
  public:
   /// `client` is a client actor, which should outlive the registry. Throws std::runtime_error if the port cannot be opened.
   registry(caf::actor_system&, caf::actor client, registry_options = {});
-  /// Performs a planned stop. All proxies stop sending to the singletons and the registered members of this registry. These actors
-  /// answer their requests, and then get an exit message. The proxies of this registry end last. The destructor blocks until the znodes
-  /// are gone, so that other processes take over at once. It blocks for at most twice `time_to_stop` plus four seconds.
+  /// Calls `stop`.
   ~registry();
   registry(const registry&) = delete;
   registry& operator=(const registry&) = delete;
@@ -80,6 +81,14 @@ class registry {
   ///
   /// Returns an actor that ends with `who`, or when it gets `recipes::stop` or an exit message. It need not be kept.
   caf::actor follow(std::string path, caf::actor who);
+
+  /// Performs a planned stop. All proxies stop sending to the singletons and the registered members of this registry. These actors
+  /// answer their requests, get an exit message, and lose their znodes, so that other processes take over at once. Then the proxies of
+  /// this registry deliver what they hold, and the other processes confirm that they have received everything.
+  ///
+  /// Blocks for at most twice `time_to_stop` plus four seconds. Further calls return the same report, and new offers and proxies
+  /// are refused.
+  stop_report stop();
 
   /// The HOST:PORT that other processes connect to. It is empty without `listen_host`.
   std::string address() const;

@@ -7,6 +7,7 @@ namespace troupe::named {
 std::string to_text(const announcement& given) {
   auto text = "address=" + given.address.text() + "\nactor=" + given.actor + "\n";
   if (given.drains) text += "drains=1\n";
+  if (given.tls) text += "tls=1\n";
   if (!given.name.empty()) text += "name=" + given.name + "\n";
   for (const auto& signature : given.accepts) text += "accepts=" + signature + "\n";
   return text;
@@ -24,6 +25,7 @@ std::optional<announcement> parse_announcement(std::string_view text) {
     if (key == "address") found.address = parse_endpoint(value).value_or(endpoint{});
     if (key == "actor") found.actor = value;
     if (key == "drains") found.drains = value == "1";
+    if (key == "tls") found.tls = value == "1";
     if (key == "name") found.name = value;
     if (key == "accepts") found.accepts.insert(value);
   }

@@ -4,6 +4,7 @@
 ///     address=10.0.0.7:4242
 ///     actor=5f0c...
 ///     drains=1
+///     tls=1
 ///     name=printer-2
 ///     accepts=caf::replies_to<@str>::with<@i32>
 
@@ -23,6 +24,7 @@ struct announcement {
   std::set<std::string> accepts{};  ///< CAF's signatures of a typed actor
   std::string name{};               ///< the stable name of a member of a service; may be empty
   bool drains = false;              ///< The process lets proxies attach (attached_proxies.hpp). Release 0.8.0 does not.
+  bool tls = false;                 ///< The port takes only TLS.
   bool operator==(const announcement&) const = default;
 };
 

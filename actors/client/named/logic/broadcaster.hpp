@@ -16,6 +16,7 @@ class broadcaster {
   /// To be called after each change of the table, and at each tick.
   void flush(std::int64_t now_ms, router_effects&);
   void fail_all(const member_table::problem&, router_effects&);
+  bool is_empty() const { return pending_.empty(); }
 
  private:
   struct pending {

@@ -19,6 +19,13 @@ std::uint64_t mixed(std::uint64_t value) {
   return value ^ (value >> 31);
 }
 
+member_table::problem tls_mismatch(const announcement& actor) {
+  return {static_cast<std::int32_t>(zk::err::bad_arguments),
+          "the actor at " + actor.address.text() +
+              (actor.tls ? " uses TLS, but this program does not" : " does not use TLS, but this program does") +
+              "; pass tls_options to troupe::named::prepare in all programs or in none"};
+}
+
 }  // namespace
 
 std::uint64_t stable_hash(std::string_view text) {
@@ -44,6 +51,7 @@ void member_table::add(std::int64_t now_ms, const entry_changes::entry& entry, r
     return reject({static_cast<std::int32_t>(zk::err::marshalling_error),
                    entry.znode + " is not the entry of a named actor, because it lacks address=HOST:PORT or actor=ID; "
                                  "give locks, elections and named actors separate paths"});
+  if (found->tls != settings_.uses_tls) return reject(tls_mismatch(*found));
   member added{.where = *found, .czxid = entry.czxid, .joining_until_ms = now_ms + spread_wait_ms};
   added.hash = mixed(stable_hash(found->name.empty() ? found->actor : found->name));
   std::ranges::set_difference(settings_.needs, found->accepts, std::back_inserter(added.lacks));

@@ -8,6 +8,7 @@ void router::on_message(std::int64_t now_ms, message_number number, sender_id se
                         const std::optional<std::string>& key, router_effects& fx) {
   // If a tick is overdue, the buffered messages may be free to go, and must go first.
   on_tick(now_ms, fx);
+  last_message_ = number;
   waiting message{.sender = sender,
                   .is_request = is_request,
                   .deadline_ms = tick_timer::deadline_after(now_ms, settings_.buffer_ms)};
@@ -101,11 +102,19 @@ void router::on_tick(std::int64_t now_ms, router_effects& fx) {
   flush(now_ms, fx);
 }
 
+void router::begin_drain() { last_before_drain_ = last_message_; }
+
+bool router::is_drained() const {
+  if (!last_before_drain_ || !buffer_.empty() || !broadcaster_.is_empty()) return false;
+  return in_flight_.empty() || in_flight_.begin()->first > *last_before_drain_;
+}
+
 void router::close(router_effects& fx) {
   refusal_ = {client::code::closed, "the proxy has ended"};
   for (const auto& [number, request] : std::exchange(in_flight_, {}))
     fx.fail(number, client::code::connection_loss, "the proxy has ended before the reply");
-  for (const auto& [number, message] : std::exchange(buffer_, {})) fx.fail(number, refusal_.code, refusal_.why);
+  for (const auto& [number, message] : std::exchange(buffer_, {}))
+    fx.fail(number, refusal_.code, refusal_.why + " before it reached an actor");
   broadcaster_.fail_all(refusal_, fx);
   lanes_.clear();
   backlogs_.clear();

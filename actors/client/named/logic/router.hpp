@@ -43,6 +43,11 @@ class router {
   /// The actor is about to stop, and waits until the link is dropped.
   void on_stopping(std::int64_t now_ms, link_number, router_effects&);
   void on_tick(std::int64_t now_ms, router_effects&);
+  /// The process is stopping. The router goes on working until `close`.
+  void begin_drain();
+  /// True once no message is buffered, and the requests from before the drain have ended. Later requests do not count, or else an actor
+  /// that keeps sending would hold up the stop.
+  bool is_drained() const;
   void close(router_effects&);
 
  private:
@@ -106,6 +111,8 @@ class router {
   tick_timer timer_;
   member_table table_{settings_, timer_};
   broadcaster broadcaster_{settings_, table_, timer_};
+  message_number last_message_ = 0;
+  std::optional<message_number> last_before_drain_;
   problem refusal_;  ///< why every message fails at once
   std::map<message_number, waiting> buffer_;
   std::map<message_number, sent> in_flight_;

@@ -22,6 +22,7 @@ struct router_settings {
   std::int64_t reply_ms = 0;
   /// False: nothing reports a dead connection, so a request ends soon after its actor has lost its znode without notice.
   bool has_heartbeats = true;
+  bool uses_tls = false;
   /// The round robin begins after this znode. Without a random start, all short-lived proxies would use the same member.
   std::string first_turn{};
   /// Whether a message has the argument types of a signature.

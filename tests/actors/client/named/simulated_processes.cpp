@@ -4,18 +4,23 @@ namespace troupe::named_test {
 
 namespace {
 
-constexpr std::chrono::seconds time_to_stop{5};
+/// It covers a slow reply behind a full mailbox, because a stop promises nothing for an actor that takes longer.
+constexpr std::chrono::seconds time_to_stop{8};
 constexpr std::int64_t connection_timeout_ms = 4'000;
 constexpr std::int64_t connect_timeout_ms = 3'000;
 
 }  // namespace
 
 void connection::transmit(std::int64_t& last_ms, std::function<void()> deliver) {
-  last_ms = std::max(last_ms, world_.ensemble.now_ms + world_.below(30));
+  last_ms = std::max(last_ms, world_.ensemble.now_ms + 10 + world_.below(40));
   world_.after(last_ms - world_.ensemble.now_ms, [this, generation = generation_, deliver = std::move(deliver)] {
     if (generation == generation_ && !is_cut_) deliver();
   });
 }
+
+std::uint64_t connection::id_of_server() const { return 2 * server_.number; }
+
+std::uint64_t connection::id_of_caller() const { return 2 * caller_.number + 1; }
 
 void connection::cut(std::int64_t time_ms) {
   if (std::exchange(is_cut_, true)) return;
@@ -29,6 +34,8 @@ void connection::cut(std::int64_t time_ms) {
 void connection::reset() {
   ++generation_;
   if (!server_.has_crashed) server_.proxies.on_process_lost(caller_.number);
+  server_.confirmations.remove(id_of_caller(), true);
+  world_.servers.at(caller_.number).confirmations.remove(id_of_server(), true);
   caller_.on_lost(server_);
 }
 
@@ -57,9 +64,46 @@ server::server(world& all, std::size_t own_number)
 
 void server::stop() {
   is_leaving = true;
-  if (singleton_) return singleton_->end([] {});
+  confirmations.on_stop_begun();
+  const auto on_deleted = [this] {
+    is_deleted_ = true;
+    drain_caller_if_ended();
+  };
+  if (singleton_) return singleton_->end(on_deleted);
   proxies.drain([this] { stop_actor(named::stop_mode::after_mailbox); });
-  member_->end([] {});
+  member_->end(on_deleted);
+}
+
+void server::drain_caller_if_ended() {
+  if (!is_deleted_ || is_running) return;
+  for (auto& one : world_.callers) {
+    auto& line = one.connection_to(*this);
+    line.to_caller(
+        [this, &line] { world_.servers.at(line.from().number).confirmations.remove(line.id_of_server(), false); });
+  }
+  world_.callers.at(number).drain();
+}
+
+void server::confirm_and_exit() {
+  const auto awaited = confirmations.confirm([this](const std::set<std::string>& unconfirmed) {
+    world_.unconfirmed_stops += unconfirmed.empty() ? 0 : 1;
+    world_.after(0, [this] { exit(); });
+  });
+  for (auto& other : world_.servers) {
+    auto& out = world_.callers.at(number).connection_to(other);
+    auto& in = world_.callers.at(other.number).connection_to(*this);
+    if (awaited.contains(out.id_of_server()))
+      out.to_server([this, &out] { out.to_caller([this, &out] { confirmations.on_confirmed(out.id_of_server()); }); });
+    if (awaited.contains(in.id_of_caller()))
+      in.to_caller([this, &in] { in.to_server([this, &in] { confirmations.on_confirmed(in.id_of_caller()); }); });
+  }
+  world_.after(connection_timeout_ms, [this] { confirmations.on_timeout(); });
+}
+
+void server::exit() {
+  has_exited = true;
+  for (auto& one : world_.callers) one.connection_to(*this).reset();
+  for (auto& other : world_.servers) world_.callers.at(number).connection_to(other).reset();
 }
 
 void server::crash() {
@@ -71,21 +115,28 @@ void server::crash() {
   zk.die();
   zk.on_session = nullptr;
   world_.after(recipes_test::fake_ensemble::session_timeout_ms, [this] { world_.ensemble.expire(zk.session()); });
-  for (auto& one : world_.callers) one.connection_to(*this).reset();
+  exit();
 }
 
 void server::on_lookup(connection& line, named::link_number link) {
+  if (!has_exited) confirmations.add_caller(line.id_of_caller());
   const bool is_found = is_serving_ && proxies.attach(line.from().number, link);
-  line.to_caller([&line, link, is_found] { line.from().on_lookup_reply(link, is_found); });
+  line.to_caller([this, &line, link, is_found] {
+    if (is_found)
+      world_.servers.at(line.from().number).confirmations.add_receiver(line.id_of_server(), std::to_string(number));
+    line.from().on_lookup_reply(link, is_found);
+  });
 }
 
-/// A request is answered some time after its handler, as by an actor that waits for a write.
+/// A request is answered some time after its handler, as by an actor that waits for a write. The actor reports some messages through
+/// the proxy of its own process, also while that process stops.
 void server::on_message(connection& line, named::message_number message) {
   enqueue([this, &line, message] {
     auto& record = line.from().messages.at(message);
     ++record.times_handled;
     record.handled_at = ++world_.handled;
     record.handled_by = number;
+    if (world_.below(4) == 0) world_.callers.at(number).send(0, false, std::nullopt);
     if (!record.is_request) return;
     world_.after(world_.below(20) == 0 ? 3'000 : world_.below(100), [this, &line, message, life = life_] {
       if (life == life_) line.to_caller([&line, message] { line.from().on_reply(message); });
@@ -123,6 +174,7 @@ void server::end_actor() {
   for (auto& one : world_.callers) one.connection_to(*this).to_caller([this, &one] { one.on_lost(*this); });
   if (singleton_) singleton_->on_actor_ended();
   proxies.clear();
+  if (member_) drain_caller_if_ended();
 }
 
 caller::caller(world& all, std::size_t own_number)
@@ -140,6 +192,21 @@ void caller::send(named::router::sender_id sender, bool is_request, std::optiona
   const auto message = messages.size() + 1;
   messages[message] = {.sender = sender, .is_request = is_request, .key = key};
   apply([&](auto now_ms, auto& fx) { router_.on_message(now_ms, message, sender, is_request, key, fx); });
+}
+
+void caller::drain() {
+  if (std::exchange(is_draining_, true)) return;
+  router_.begin_drain();
+  world_.stops_with_held_messages += router_.is_drained() ? 0 : 1;
+  world_.after(2 * std::chrono::milliseconds(time_to_stop).count(), [this] { close(); });
+  apply([](auto, auto&) {});
+}
+
+void caller::close() {
+  if (is_closed_) return;
+  apply([this](auto, auto& fx) { router_.close(fx); });
+  is_closed_ = true;
+  world_.servers.at(number).confirm_and_exit();
 }
 
 void caller::on_lookup_reply(named::link_number link, bool is_found) {
@@ -168,12 +235,15 @@ connection& caller::connection_to(server& to) {
 }
 
 void caller::apply(const std::function<void(std::int64_t, named::router_effects&)>& event) {
+  if (is_closed_ || world_.servers.at(number).has_exited) return;
   named::router_effects fx;
   event(world_.ensemble.now_ms, fx);
+  if (router_.is_drained()) world_.after(0, [this] { close(); });
   for (const auto& verdict : fx.verdicts) {
     if (verdict.link == 0) {
       ++messages.at(verdict.message).ends;
       messages.at(verdict.message).error = verdict.code;
+      messages.at(verdict.message).why = verdict.why;
       continue;
     }
     auto* to = links_.at(verdict.link);

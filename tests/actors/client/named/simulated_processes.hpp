@@ -1,13 +1,15 @@
 #pragma once
-/// Servers and callers with the real logic of named actors, on a fake ensemble and a simulated network.
+/// Processes with the real logic of named actors, on a fake ensemble and a simulated network.
 ///
-/// Each pair of processes has one connection, which delivers in order after random delays. The classes here take the places of the
+/// A process is the server and the caller with the same number. Each caller has one connection to each server, which delivers in order
+/// after random delays. A process that exits loses what it has in transit. The classes here take the places of the registry, the
 /// offer, the connector and the forwarder.
 
 #include <deque>
 #include <optional>
 
 #include "actors/client/named/logic/attached_proxies.hpp"
+#include "actors/client/named/logic/peer_confirmations.hpp"
 #include "actors/client/named/logic/router.hpp"
 #include "actors/client/named/logic/service_state.hpp"
 #include "actors/client/named/logic/singleton_state.hpp"
@@ -28,6 +30,7 @@ struct message_record {
   std::size_t handled_by = 0;    ///< the number of the server
   int ends = 0;
   std::int32_t error = 0;
+  std::string why{};
 };
 
 struct world {
@@ -45,6 +48,8 @@ struct world {
   std::deque<caller> callers;
   std::uint64_t handled = 0;
   int drain_timeouts = 0;
+  int stops_with_held_messages = 0;
+  int unconfirmed_stops = 0;
 };
 
 /// The connection between one caller and one server.
@@ -59,6 +64,9 @@ class connection {
   void reset();
   bool is_cut() const { return is_cut_; }
   caller& from() { return caller_; }
+  /// The numbers of the two ends in the `peer_confirmations` of the other end.
+  std::uint64_t id_of_server() const;
+  std::uint64_t id_of_caller() const;
 
  private:
   void transmit(std::int64_t& last_ms, std::function<void()> deliver);
@@ -78,15 +86,19 @@ class server final : named::singleton_state::host {
 
   void stop();
   void crash();
+  /// The step of a planned stop after the caller has delivered what it holds.
+  void confirm_and_exit();
   void on_lookup(connection&, named::link_number);
   void on_message(connection&, named::message_number);
 
   const std::size_t number;
   recipes_test::fake_client zk;
   named::attached_proxies proxies;
+  named::peer_confirmations confirmations;
   bool is_running = false;
   bool is_leaving = false;
   bool has_crashed = false;
+  bool has_exited = false;
 
  private:
   bool start_actor(zxid_t, const std::string&) override;
@@ -97,6 +109,8 @@ class server final : named::singleton_state::host {
 
   void enqueue(std::function<void()> handler);
   void end_actor();
+  void drain_caller_if_ended();
+  void exit();
 
   world& world_;
   std::optional<named::singleton_state> singleton_;
@@ -104,6 +118,7 @@ class server final : named::singleton_state::host {
   std::int64_t busy_until_ms_ = 0;
   int life_ = 0;  ///< counts the actors that have ended
   bool is_serving_ = false;
+  bool is_deleted_ = false;  ///< The znode is gone, after a planned stop.
 };
 
 class caller {
@@ -111,6 +126,7 @@ class caller {
   caller(world&, std::size_t number);
 
   void send(named::router::sender_id, bool is_request, std::optional<std::string> key);
+  void drain();
   void on_lookup_reply(named::link_number, bool is_found);
   void on_reply(named::message_number);
   void on_stopping(named::link_number);
@@ -123,6 +139,7 @@ class caller {
 
  private:
   void apply(const std::function<void(std::int64_t now_ms, named::router_effects&)>& event);
+  void close();
   void dial(const named::router_effects::dial&);
 
   world& world_;
@@ -131,6 +148,8 @@ class caller {
   named::entry_view view_;
   std::map<std::size_t, connection> connections_;
   std::map<named::link_number, server*> links_;
+  bool is_draining_ = false;
+  bool is_closed_ = false;
 };
 
 }  // namespace troupe::named_test
