@@ -254,11 +254,11 @@ class node_actor_config : public caf::actor_system_config {
 
 /// What a file sets in CAF's groups: the values as text, by GROUP.KEY.
 using caf_settings = std::map<std::string, std::string>;
+caf_settings caf_settings_of(const node_actor_config&);
 
 struct configuration_result {
   node_config config;
   std::vector<std::string> errors;  ///< one line each, without a newline; empty: config is good
-  caf_settings of_caf{};
 };
 
 /// Reads a file into `caf` and a node_config. Touches nothing but the file.

@@ -34,6 +34,16 @@ void print_comment(std::ostream& out, const std::string& markdown) {
 
 }  // namespace
 
+caf_settings caf_settings_of(const node_actor_config& caf) {
+  caf_settings found;
+  for (const auto& [name, value] : caf.content) {
+    const auto* group = caf::get_if<caf::config_value::dictionary>(&value);
+    if (group == nullptr || name == "troupe") continue;
+    for (const auto& [key, one] : *group) found[name + "." + key] = value_text(one);
+  }
+  return found;
+}
+
 void print_configuration(std::ostream& out, const node_config& config, const node_actor_config& caf) {
   out << "[troupe]\n";
   for (const auto& row : keys::node_keys()) {

@@ -101,7 +101,6 @@ class reader {
     for (const auto& [key, value] : group) {
       const std::string full = name + "." + key;
       const auto* option = options_.qualified_name_lookup(name, key);
-      result_.of_caf[full] = value_text(value);
       if (option == nullptr) {
         wrong(full, "unknown key '" + key + "' in group '" + name + "'" + did_you_mean(key, keys));
       } else if (option->check(value)) {

@@ -79,7 +79,7 @@ void reloader::reload() {
     }
   }
   warn_of_other_changes(fresh.config);
-  warn_of_changes_for_caf(fresh.of_caf);
+  if (source_.load_caf) warn_of_changes_for_caf(source_.load_caf());
   if (failures == 0) {
     spdlog::info("reload complete");
   } else {

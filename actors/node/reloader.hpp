@@ -21,6 +21,7 @@ struct reload_source {
   std::function<configuration_result()> load;  ///< reads the same files and flags again
   actors::start_flags flags{};
   caf_settings caf_at_start{};
+  std::function<caf_settings()> load_caf{};  ///< reads CAF's groups again
 };
 
 class reloader {

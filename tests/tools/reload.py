@@ -12,6 +12,7 @@ from single_node import SingleNodeTest
 class Reload(SingleNodeTest):
     def test_the_log_level_changes_and_sessions_stay(self):
         self.start()
+        self.assertNotIn("[logger]", self.log_file.read_text())
         client = self.session()
         self.configure('log-level = "warn"\ntick = 1s')
         self.reload("'tick' has changed, which needs a restart")

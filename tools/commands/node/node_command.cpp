@@ -264,6 +264,12 @@ configuration_result load_again(const node_options& options) {
   return load_node_source(options.source, caf).loaded;
 }
 
+caf_settings load_caf_again(const node_options& options) {
+  node_actor_config caf;
+  load_node_source(options.source, caf);
+  return caf_settings_of(caf);
+}
+
 int node_command(const node_options& options) {
   if (options.source.is_recorded) {
     start_as_recorded(options);
@@ -308,7 +314,8 @@ int node_command(const node_options& options) {
   }
   const actors::start_flags flags{options.source.file(), !options.source.zoo_cfg.empty(), options.source.settings,
                                   options.source.definitions};
-  const reload_source source{loaded.config, [&options] { return load_again(options); }, flags, loaded.of_caf};
+  const reload_source source{loaded.config, [&options] { return load_again(options); }, flags, caf_settings_of(caf),
+                             [&options] { return load_caf_again(options); }};
   return run(loaded.config, caf, source);
 }
 
