@@ -157,5 +157,5 @@ TEST_CASE("a built-in type gives the client's default_acl to its new znodes, als
                        .default_acl = client::acl_of_creator()});
   owner.call({.type = "troupe.counter", .request = R"({"path": "/n", "add": 1, "create": true})"}).get();
   CHECK(owner.get_data("/n").get().bytes == "1");
-  CHECK_THROWS_WITH(other.set_data("/app/n", "0").get(), Contains("NOAUTH"));
+  CHECK_THROWS_WITH(other.set_data("/app/n", "0").get(), Contains("permission denied"));
 }
