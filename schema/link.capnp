@@ -18,6 +18,9 @@
 # The acceptor's is in its Hello; the dialer's is in Proof, the frame behind its Hello, which it sends if the acceptor has a challenge.
 # Who has none, by its configuration or its release, leaves both out: whether it is let in says the configuration of the other end.
 #
+# A restart check sends its Hello as a frame of kind 10. The acceptor answers with its Hello, or with a frame of kind 10 that holds the
+# `denial` of orders.capnp. It then closes the connection, and keeps the link that it has. Releases up to 0.9 close without an answer.
+#
 # Evolution: `version` is the highest level (levels.hpp) that the speaker's release knows, and `oldest` the level of the
 # ensemble as it stands there: who knows less is refused. What both may say to each other follows from the ensemble's level.
 # An acceptor that refuses the dialer for it answers all the same, so that the other end can say why, too.

@@ -63,6 +63,20 @@ struct LinkReport {
   echoUs @5 :Int64;
   problem @6 :Text;
   callsFrom @7 :Text;
+  isRefused @8 :Bool;
+}
+
+struct PeerRefusal {
+  peer @0 :UInt8;
+  reason @1 :Text;
+}
+
+struct RestartReport {
+  requests @0 :UInt64;
+  hasResult @1 :Bool;
+  error @2 :Text;
+  refusals @3 :List(PeerRefusal);
+  beganMs @4 :Int64;
 }
 
 struct ReportedMemory {
@@ -115,6 +129,7 @@ struct NodeReport {
   listedAt @61 :Text;
   fencedBy @63 :UInt8;
   standbyLagMs @64 :Int64 = -1;
+  restart @75 :RestartReport;  # absent: its release has no restart check
 
   connections @21 :UInt64;
   sessions @22 :UInt64;

@@ -340,6 +340,7 @@ ensemble::ensemble(stage& s, world& w)
   };
   r.link = [this](node_id to, node_id from, bool up) {
     when_awake(to, from, [this, to, from, up] {
+      if (up) at(to).port->on_connected(from);
       if (!up) at(to).port->rules().on_connection_lost(from, 0, world_.now_ms());
       if (!up) observer_of(at(to)).on_parted(at(to), from);
       if (up) at(to).stats->contacts.set_handshake(from, at(from).release, {});
@@ -397,6 +398,7 @@ node_config ensemble::config_of(node_id id) const {
     c.members.push_back({m.id, m.address, m.observer, m.weight, m.group});
     if (m.id == id) c.peer_address = m.address;
   }
+  if (!file.ensemble.empty()) c.ensemble = file.ensemble;
   c.auto_bootstrap = file.auto_bootstrap;
   c.members_from_file = file.members_from_file;
   // Only the wait before a bootstrap depends on it here. Without an operator no file is stale, and the seed is short.
@@ -475,6 +477,7 @@ void ensemble::start(node_id id) {
     if (fails_to_start(n, errors, e.what())) return;
     world_.trace([&] { return "node " + std::to_string(id) + " refuses to start: " + e.what(); });
     world_.count("refused to start");
+    if (!n.file.ensemble.empty()) return;  // The operator has broken the file, and the data is intact.
     observer_of(n).on_refusal(n, e.what());
     n.refused = true;
     return;
@@ -500,6 +503,7 @@ void ensemble::start(node_id id) {
   auto links = links_of(file, config, opened, files);
   if (links.fresh) config.fenced_by = 0;
   links.timeout_ms = world_.set.link_timeout_ms;
+  links.secret = n.file.peer_secret;
   n.port.emplace(
       std::move(links), file, [this, id] { return config_of(id); }, n.host, world_.now_ms());
   n.decides_alone = plan.storage.decides_alone;
@@ -547,8 +551,9 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   all.supervisor = supervisor_inbox(port(&ensemble::from_node));
   all.gateways.emplace_back(port(&ensemble::from_node));
   all.links = links_inbox(port(&ensemble::to_links));
+  n.checker = n.release == known_level ? std::make_shared<virtual_restart_checker>(*this, n.id) : nullptr;
   all.status = spawn<status_actor>(system, nullptr, config, *n.env, *n.stats, status::deployment{},
-                                   listed_members_of(config_of(n.id)));
+                                   listed_members_of(config_of(n.id)), n.checker);
   status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer});
   connect_core(all);
 
@@ -676,6 +681,7 @@ void ensemble::reload(node_id id) {
   at(id).inboxes.broadcast.send(listed_members_of(config_of(id)));
   at(id).inboxes.commit.send(listed_members_of(config_of(id)));
   at(id).inboxes.status.send(listed_members_of(config_of(id)));
+  if (at(id).checker) at(id).checker->on_reload();
 }
 
 void ensemble::wipe(node_id id) {

@@ -17,6 +17,7 @@
 #include "schema/levels.hpp"
 #include "simulator/disk/disk.hpp"
 #include "simulator/peer_port.hpp"
+#include "simulator/restart_checker.hpp"
 #include "simulator/stage.hpp"
 #include "simulator/world.hpp"
 
@@ -47,6 +48,8 @@ struct configuration_file {
   std::size_t memory_bytes = 0;  ///< 0: as the seed says
   bool members_from_file = false;
   std::uint64_t disk_unit_bytes = 0;  ///< not 0: the default limits of the disk apply, with this for each MiB
+  std::string ensemble{};             ///< empty: the default name. Only a mistake of the operator sets it
+  std::string peer_secret{};          ///< likewise; no other node has that secret
 };
 
 struct node {
@@ -100,6 +103,7 @@ struct node {
   actors::node_inboxes inboxes;
   std::uint64_t step_work = 0;
   std::optional<peer_port> port;
+  std::shared_ptr<virtual_restart_checker> checker;  ///< null: its release has none
   std::array<seat, parts> seats;
   const zab::zab_peer* zab = nullptr;
   const commit::commit_processor* processor = nullptr;

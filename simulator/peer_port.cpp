@@ -52,6 +52,20 @@ bool peer_port::connect(peer_port& a, peer_port& b, std::int64_t now_ms) {
   return (b.dials(a, now_ms) && b.greet(a, now_ms)) || (a.dials(b, now_ms) && a.greet(b, now_ms));
 }
 
+/// A node that is too old for the ensemble sends no Hello, so there is no handshake with it.
+void peer_port::on_connected(node_id peer) {
+  if (const auto found = accepted_.find(peer); found != accepted_.end()) rules_.on_connected(found->second);
+}
+
+std::string peer_port::refusal_of_check(const peer::options& checking, const peer::member& dialed,
+                                        std::int64_t now_ms) const {
+  if (endpoint{dialed.host, dialed.port} != listening_) return {};
+  const peer::peer_rules checker(checking, now_ms);
+  peer::handshake ours{.dialed = dialed.id, .dialed_at = dialed};
+  peer::handshake theirs;
+  return checker.refusal_in_answer(ours, rules_.answer_check(theirs, checker.first_hello(ours), now_ms));
+}
+
 bool peer_port::dials(const peer_port& other, std::int64_t now_ms) {
   if (!rules_.dials().should_dial(other.file_.id, now_ms)) return false;
   dialed_at_ = rules_.dials().next_address(other.file_.id, now_ms);

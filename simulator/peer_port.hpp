@@ -28,6 +28,11 @@ class peer_port {
 
   /// One attempt by each of the two. Throws what the disk throws when a node stores the mark of a recovered ensemble.
   static bool connect(peer_port&, peer_port&, std::int64_t now_ms);
+  /// The connection that `connect` has accepted is up at this end.
+  void on_connected(node_id peer);
+  /// Why a restart check with these options would find the connection to this node refused. Empty if it would not, or if this node
+  /// does not listen at that address.
+  std::string refusal_of_check(const peer::options& checking, const peer::member& dialed, std::int64_t now_ms) const;
   bool failed() const { return joining_; }  ///< it is the one whose disk threw
   /// What the real peer connections send to the broadcast actor.
   struct news {

@@ -229,6 +229,12 @@ std::string print_diag(const word_input& in) {
   return (now ? encoded_status(*now, in.node.stats) : "The node is starting.") + "\n";
 }
 
+/// For `troupe status --safe-to-stop`. The results appear in the status.
+std::string print_rchk(const word_input& in) {
+  in.node.stats.status.request_restart_check();
+  return "The nodes run their restart checks.\n";
+}
+
 std::string print_conf(const word_input& in) { return conf_text(in.node.current_conf()); }
 std::string print_trace_mask(const word_input& in) { return std::to_string(in.node.stats.trace_mask.load()); }
 std::string print_ruok(const word_input&) { return "imok"; }
@@ -252,6 +258,7 @@ constexpr four_letter_word word_table[]{
     {.name = "isro", .print = print_isro, .works_without_leader = true},
     {.name = "lgif", .print = print_lgif},
     {.name = "mntr", .print = print_mntr},
+    {.name = "rchk", .print = print_rchk, .works_without_leader = true},
     {.name = "ruok", .print = print_ruok, .works_without_leader = true},
     {.name = "srst", .print = print_srst, .needs = query::reset_server_stats},
     {.name = "srvr", .print = print_srvr},
@@ -272,7 +279,10 @@ const four_letter_word* find_word(std::string_view name) {
 }
 
 std::optional<std::string> refusal_of(const four_letter_word& word, const node_view& node) {
-  const auto allows = [&](const std::string& allowed) { return allowed == "*" || allowed == word.name; };
+  // Lists that were written for `troupe status` of earlier releases name only diag.
+  const auto allows = [&](const std::string& allowed) {
+    return allowed == "*" || allowed == word.name || (allowed == "diag" && word.name == "rchk");
+  };
   if (std::none_of(node.config.words.begin(), node.config.words.end(), allows))
     return fmt::format("{} is not executed because it is not in the whitelist.\n", word.name);
   if (word.shows_paths && node.config.hides_paths)

@@ -1,6 +1,8 @@
 #pragma once
 /// The status of the whole ensemble, published by the status actor for other threads that show it.
 
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -25,7 +27,12 @@ class status_board {
     return now_;
   }
 
+  /// Counts the requests of commands for fresh restart checks, which arrive at the ports.
+  void request_restart_check() const { ++check_requests_; }
+  std::uint64_t restart_check_requests() const { return check_requests_; }
+
  private:
+  mutable std::atomic<std::uint64_t> check_requests_ = 0;
   mutable std::mutex mutex_;
   snapshot now_;
 };

@@ -270,15 +270,6 @@ configuration_result parse_configuration(const std::string& text, const std::str
                                          const std::filesystem::path& directory, node_actor_config& caf,
                                          const std::vector<std::string>& settings = {});
 
-/// What would stop the node from starting: ports that are taken, names that do not resolve, a data directory that
-/// cannot be made or written. One line each. Leaves nothing behind. Waits up to `patience_ms` for a taken port: a node
-/// killed a moment ago still holds its own until the kernel has taken it apart.
-std::vector<std::string> preflight(const node_config&, std::int64_t patience_ms = 1000);
-
-/// The names that the node is to listen at and that do not resolve to an address of this machine, one line each. DNS often lags
-/// behind the start of a machine or pod.
-std::vector<std::string> unresolved_names(const node_config&);
-
 /// The effective configuration as a file that says the same, with CAF's groups after ours.
 void print_configuration(std::ostream&, const node_config&, const node_actor_config& caf);
 

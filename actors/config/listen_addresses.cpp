@@ -33,7 +33,7 @@ stored_addresses read_stored_addresses(const node_config& file) {
       if (const auto wanted = wanted_peer_address(file, *known)) result.peers = wanted;
     result.clients = at_start(*files.client_address, file.clients());
   } catch (const persistence::storage_error&) {
-    return result;  // the preflight check or the node itself names the cause
+    return result;  // the check before the start or the node itself names the cause
   }
   return result;
 }

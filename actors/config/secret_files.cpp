@@ -49,7 +49,7 @@ void add_logins(const node_config& config, std::vector<secret_file>& to) {
     if (peers.keytab.empty()) to.push_back({config.link_secret, "the peer secret"});
     to.push_back({peers.keytab, "Kerberos keys"});
   } catch (const std::runtime_error&) {
-    return;  // The preflight check reports a JAAS file that cannot be used.
+    return;  // The check before the start reports a JAAS file that cannot be used.
   }
 }
 

@@ -239,6 +239,7 @@ struct server::impl {
     const auto now = of_node.stats->status.get();
     if (!now) return error_response(503, "the node is starting: try again");
     if (!asked.parameters.contains("encoded")) return {200, json_type, admin::status_json(*now)};
+    if (asked.parameters.contains("restart-check")) of_node.stats->status.request_restart_check();
     return {200, json_type, nlohmann::ordered_json{{"encoded", admin::encoded_status(*now, *of_node.stats)}}.dump()};
   }
 

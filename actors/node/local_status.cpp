@@ -1,6 +1,7 @@
 #include "actors/node/local_status.hpp"
 
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -17,6 +18,19 @@ namespace troupe::actors {
 namespace {
 
 constexpr auto status_file_name = "troupe-status";
+constexpr auto request_file_name = "troupe-check-requests";
+
+/// The path below /proc of a node's file in memory. Empty if this user finds none.
+std::filesystem::path memory_file_of(pid_t node, const std::string& name) {
+  const auto wanted = "/memfd:" + name + " (deleted)";
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc/" + std::to_string(node) + "/fd", error), end; !error && at != end;
+       at.increment(error)) {
+    std::error_code closed;
+    if (std::filesystem::read_symlink(at->path(), closed) == wanted) return at->path();
+  }
+  return {};
+}
 
 /// The file has two lines: the checksum and the status. The node overwrites them in place, so a reader may get parts of two versions.
 std::optional<std::string> read_complete_status(const std::filesystem::path& file) {
@@ -42,14 +56,20 @@ void local_status_file::write(const status::ensemble_status& now) {
 }
 
 std::optional<std::string> read_local_status(pid_t node) {
-  const auto wanted = std::string("/memfd:") + status_file_name + " (deleted)";
-  std::error_code error;
-  for (std::filesystem::directory_iterator at("/proc/" + std::to_string(node) + "/fd", error), end; !error && at != end;
-       at.increment(error)) {
-    std::error_code closed;
-    if (std::filesystem::read_symlink(at->path(), closed) == wanted) return read_complete_status(at->path());
-  }
-  return std::nullopt;
+  const auto file = memory_file_of(node, status_file_name);
+  return file.empty() ? std::nullopt : read_complete_status(file);
+}
+
+local_request_file::local_request_file() : file_(::memfd_create(request_file_name, MFD_CLOEXEC)) {}
+
+std::uint64_t local_request_file::count() const {
+  struct stat found {};
+  return file_ && ::fstat(file_.get(), &found) == 0 ? static_cast<std::uint64_t>(found.st_size) : 0;
+}
+
+void request_local_restart_check(pid_t node) {
+  if (const auto file = memory_file_of(node, request_file_name); !file.empty())
+    std::ofstream(file, std::ios::app) << '\n';
 }
 
 }  // namespace troupe::actors

@@ -23,6 +23,19 @@ class local_status_file {
   unique_fd file_;
 };
 
+/// A second file in memory, to which a command appends one byte for each request for fresh restart checks.
+class local_request_file {
+ public:
+  local_request_file();
+  std::uint64_t count() const;
+
+ private:
+  unique_fd file_;
+};
+
+/// Does nothing if this user may not reach that file of the node.
+void request_local_restart_check(pid_t node);
+
 /// The same text as the answer to `diag`. Nothing if this user may not read it, or if the process is not a node that offers it.
 std::optional<std::string> read_local_status(pid_t node);
 

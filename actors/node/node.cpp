@@ -28,6 +28,7 @@
 #include "actors/mirror/mirror_actor.hpp"
 #include "actors/mirror/stale_import.hpp"
 #include "actors/mirror/zookeeper_probe.hpp"
+#include "actors/node/check/background_checker.hpp"
 #include "actors/node/checkpoint_request_watch.hpp"
 #include "actors/node/core_settings.hpp"
 #include "actors/node/core_wiring.hpp"
@@ -180,6 +181,9 @@ class node_process {
     all_ = spawn_core(system_, config_, data.storage, how, env_, files_, stats_);
     reloader reload(source_);
     spawn_ports(ports, data.links, tls, reload);
+    const background_checker::watched_certificates certificates{tls.of_clients(), tls.of_links(), tls.of_http(),
+                                                                tls.of_metrics()};
+    checker_ = std::make_shared<background_checker>(source_, certificates, stragglers_);
     spawn_services(data);
     connect_actors();
 
@@ -191,7 +195,10 @@ class node_process {
       manager.stopping();
       all_.supervisor.send(msg::shut_down{name});
     };
-    on_signal.deliver_to(loop_, shut_down, [&] { reload.request(); });
+    on_signal.deliver_to(loop_, shut_down, [&] {
+      reload.request();
+      checker_->on_reload();
+    });
 
     start_actors();
     const auto actor_gateway = all_.actor_gateways.empty() ? gateway_inbox{} : all_.actor_gateways.front();
@@ -202,6 +209,7 @@ class node_process {
     const auto pause_watch = watch_for_pause(config_.data_dir, [this] { restart_for_command(); });
     checkpoint_request_watch checkpoint_requests(loop_, config_.data_dir, all_.checkpointer);
     loop_.run();
+    checker_->stop();
     web = nullptr;
     if (all_.port_mover) caf::anon_send_exit(all_.port_mover.actor(), caf::exit_reason::user_shutdown);
   }
@@ -282,7 +290,7 @@ class node_process {
 
   void spawn_services(node_data& data) {
     all_.status = spawn<status_actor>(system_, host_, config_, env_, stats_, detect_deployment(config_, source_.flags),
-                                      listed_members_of(file_));
+                                      listed_members_of(file_), checker_);
     if (const auto server = sasl_credentials_of(config_); !server.keytab.empty())
       all_.kerberos = spawn<kerberos_actor, caf::detached>(system_, config_, server);
     if (data.mirror)
@@ -417,7 +425,8 @@ class node_process {
   node_executor* executor_ = nullptr;  ///< owned by the request types
   node_inboxes all_;
   io::inbox<io::resolve> resolver_;
-  /// Counts the actors that may never end, because they run custom code or look up names.
+  std::shared_ptr<background_checker> checker_;
+  /// Counts the actors and threads that may never end, because they run custom code or look up names.
   std::shared_ptr<std::atomic<int>> stragglers_ = std::make_shared<std::atomic<int>>(0);
   int code_ = 0;
 };

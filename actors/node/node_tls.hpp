@@ -20,6 +20,7 @@ class node_tls {
   node_tls(const node_config&, node_stats&, audit::trail*);
 
   /// Null: none is wanted.
+  std::shared_ptr<const tls::live_certificates> of_clients() const { return of_clients_; }
   std::shared_ptr<const tls::live_certificates> of_links() const { return of_links_; }
   std::shared_ptr<const tls::live_certificates> of_http() const { return of_http_; }
   std::shared_ptr<const tls::live_certificates> of_metrics() const { return of_metrics_; }

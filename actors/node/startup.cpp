@@ -120,8 +120,7 @@ persistence::storage_settings storage_of(const node_config& c) {
   return s;
 }
 
-peer::options links_of(const node_config& file, const node_config& c, const persistence::storage& opened,
-                       persistence::medium& on) {
+peer::options configured_links(const node_config& file, const node_config& c) {
   peer::options o;
   o.self = c.id;
   o.ensemble = c.ensemble;
@@ -133,6 +132,12 @@ peer::options links_of(const node_config& file, const node_config& c, const pers
   o.tls_required = c.link_tls_required;
   o.heartbeat_ms = c.link_heartbeat_ms;
   o.timeout_ms = c.link_timeout_ms;
+  return o;
+}
+
+peer::options links_of(const node_config& file, const node_config& c, const persistence::storage& opened,
+                       persistence::medium& on) {
+  auto o = configured_links(file, c);
   o.ensemble_level = opened.database->level();
   // The links say their first Hello before the broadcast actor has announced the membership.
   zab::member_history history(c.membership(), opened.log->state().members, c.file_members);

@@ -50,6 +50,9 @@ peer::edited_host edited_host_in(const node_config& on_disk, const peer::member&
 
 persistence::storage_settings storage_of(const node_config&);
 
+/// The part of `links_of` that does not depend on the data.
+peer::options configured_links(const node_config& file, const node_config& with_members);
+
 /// Everything but the boot number, the secret and the certificates.
 peer::options links_of(const node_config& file, const node_config& with_members, const persistence::storage& opened,
                        persistence::medium& = persistence::system_medium());

@@ -112,7 +112,7 @@ status::deployment detect_deployment(const node_config& config, const start_flag
 
 status_actor::status_actor(caf::actor_config& cfg, caf::execution_unit* host, node_config config,
                            const environment& env, node_stats& stats, status::deployment deployed,
-                           const msg::listed_members& file)
+                           const msg::listed_members& file, std::shared_ptr<restart_checker> checker)
     : isolated_actor(cfg, host, "status"),
       config_(std::move(config)),
       env_(env),
@@ -121,6 +121,7 @@ status_actor::status_actor(caf::actor_config& cfg, caf::execution_unit* host, no
       deployed_(std::move(deployed)),
       listed_(file.members),
       edits_(config_.id, tracked_list(file, deployed_), stored_fingerprint(env, deployed_)),
+      checker_(std::move(checker)),
       tracker_(config_.ensemble) {}
 
 caf::behavior status_actor::make_behavior() {
@@ -135,6 +136,7 @@ void status_actor::on_replication_state(msg::replication_state& now) {
   status::local_state local{std::move(now.report), std::move(now.members), {}};
   add_identity(local.own);
   add_statistics(local.own);
+  if (checker_) add_restart_check(local.own);
   if (const auto& health = local.own.health; health.disk_space != health::state::ok)
     local.own.low_disk = env_.disk_usage(health.shortage.place, repository_directory_of(config_));
   compare_file(local);
@@ -178,6 +180,13 @@ void status_actor::pass_on_files(const status::ensemble_view& view) const {
   if (!files.empty()) to_.commit.send(msg::members_files{view.members.version, std::move(files)});
 }
 
+void status_actor::add_restart_check(status::node_report& report) {
+  if (auto result = checker_->take_result()) restart_checks_.on_result(std::move(*result), report.uptime_ms);
+  restart_checks_.on_counts(checker_->changes(), stats_.status.restart_check_requests() + checker_->local_requests());
+  if (restart_checks_.begins_check(report.uptime_ms)) checker_->start();
+  report.restart = restart_checks_.report();
+}
+
 void status_actor::add_links(status::local_state& local, const std::bitset<256>& connected) {
   auto contacts = stats_.contacts.get();
   for (const auto& [id, contact] : contacts) {
@@ -201,6 +210,7 @@ void status_actor::add_links(status::local_state& local, const std::bitset<256>&
       link.calls_from = contact.calls_from;
     else
       link.problem = contact.problem;
+    link.is_refused = !link.connected && contact.cause == status::connection_cause::credentials;
     if (contact.expects_us_at.port != 0 && !local.own.has_leader()) local.own.expected_at = contact.expects_us_at;
     local.own.links.push_back(std::move(link));
   }
@@ -222,6 +232,7 @@ void status_actor::on_report(const msg::peer_frame& frame) {
   const bool is_news = before == nullptr || before->role != report.role ||
                        before->members_edited != report.members_edited ||
                        !std::ranges::equal(before->links, report.links, {}, connected, connected);
+  if (report.restart) restart_checks_.on_peer_report(frame.from, *report.restart);
   links_[frame.from].on_report(config_.id, report, env_.monotonic_us());
   // The report may have waited in a send queue, for at most a round trip.
   if (const auto* link = shown ? shown->view.link_of(config_.id, frame.from) : nullptr;

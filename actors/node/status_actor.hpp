@@ -15,9 +15,11 @@
 #include "actors/environment.hpp"
 #include "actors/io/rate_limit.hpp"
 #include "actors/isolated_actor.hpp"
+#include "actors/node/restart_checker.hpp"
 #include "actors/node/start_record.hpp"
 #include "cluster/status/own_report.hpp"
 #include "cluster/status/refusal_meter.hpp"
+#include "cluster/status/restart_schedule.hpp"
 #include "cluster/status/standby_lag.hpp"
 #include "cluster/status/tracker.hpp"
 
@@ -38,8 +40,9 @@ struct status_recipients {
 
 class status_actor : public isolated_actor<status_inbox, status_recipients> {
  public:
+  /// Without a checker, the node reports no restart checks.
   status_actor(caf::actor_config&, caf::execution_unit* host, node_config, const environment&, node_stats&,
-               status::deployment, const msg::listed_members&);
+               status::deployment, const msg::listed_members&, std::shared_ptr<restart_checker>);
   caf::behavior make_behavior() override;
 
  private:
@@ -50,6 +53,7 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   void pass_on_files(const status::ensemble_view&) const;
   void add_identity(status::node_report&) const;
   void add_statistics(status::node_report&);
+  void add_restart_check(status::node_report&);
   void add_links(status::local_state&, const std::bitset<256>& connected);
   void publish();
   void log_notice(const status::tracker::notice&, std::int64_t wall_ms);
@@ -61,6 +65,8 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   status::deployment deployed_;
   zab::membership listed_;
   members::edit_detector edits_;
+  std::shared_ptr<restart_checker> checker_;
+  status::restart_schedule restart_checks_;
   status::standby_lag standby_lag_;
   status::tracker tracker_;
   status::rate_meter rates_;

@@ -45,7 +45,8 @@ frame_reader::result frame_reader::next(std::size_t limit, kind& what, shared_by
   if (end_ - begin_ < sizeof(header)) return result::incomplete;
   header h;
   std::memcpy(&h, data() + begin_, sizeof h);
-  if (h.size > limit || h.size % 8 || h.zero || h.what < 1 || h.what > 9) return result::malformed;
+  if (h.size > limit || h.size % 8 || h.zero || h.what < 1 || h.what > static_cast<std::uint16_t>(kind::check))
+    return result::malformed;
   if (end_ - begin_ < sizeof h + h.size) {
     wanted_ = sizeof h + h.size;
     return result::incomplete;

@@ -25,7 +25,8 @@ enum class kind : std::uint16_t {
   backup = 6,
   status = 7,
   mirror = 8,
-  command = 9  ///< from and to `troupe recover` or `troupe restore`, instead of a Hello
+  command = 9,  ///< from and to `troupe recover` or `troupe restore`, instead of a Hello
+  check = 10    ///< the Hello of a restart check, or its refusal
 };
 
 struct header {

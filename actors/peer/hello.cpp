@@ -11,6 +11,7 @@
 #include "cluster/members/membership.hpp"
 #include "cluster/zab/own_trees.hpp"
 #include "schema/link.capnp.h"
+#include "schema/orders.capnp.h"
 
 namespace troupe::peer {
 
@@ -48,12 +49,14 @@ class first_message {
 };
 
 /// What a stranger sent, for a line of the log: short, and nothing in it that ends the line or moves the cursor.
-std::string harmless(std::string text) {
-  if (text.size() > 128) text.resize(128);
+std::string harmless(std::string text, std::size_t max_size = 128) {
+  if (text.size() > max_size) text.resize(max_size);
   for (auto& c : text)
     if (c < ' ' || c > '~') c = '?';
   return text;
 }
+
+constexpr std::size_t max_refusal_size = 400;
 
 constexpr std::string_view marked = " restored ";
 
@@ -168,6 +171,19 @@ std::string read_proof(const options& o, const shared_bytes& body) {
   const auto malformed =
       kj::runCatchingExceptions([&] { result = text_of(first_message(o, body).as<wire::Proof>().getProof()); });
   return malformed == nullptr ? result : std::string();
+}
+
+shared_bytes make_refusal(const std::string& reason) {
+  capnp::MallocMessageBuilder message;
+  message.initRoot<wire::CommandFrame>().setDenial(reason.substr(0, max_refusal_size).c_str());
+  return flat(message);
+}
+
+std::string read_refusal(const options& o, const shared_bytes& body) {
+  std::string reason;
+  const auto malformed =
+      kj::runCatchingExceptions([&] { reason = first_message(o, body).as<wire::CommandFrame>().getDenial().cStr(); });
+  return malformed == nullptr ? harmless(reason, max_refusal_size) : "a malformed refusal";
 }
 
 hello_result check_hello(const options& o, const shared_bytes& body, level_t level) {

@@ -62,4 +62,8 @@ shared_bytes answer_hello(const options&, const hello_result& dialer, level_t le
 shared_bytes make_proof(const std::string& proof);
 std::string read_proof(const options&, const shared_bytes& body);  ///< empty: it is none
 
+/// The answer to a restart check that the acceptor would refuse.
+shared_bytes make_refusal(const std::string& reason);
+std::string read_refusal(const options&, const shared_bytes& body);
+
 }  // namespace troupe::peer

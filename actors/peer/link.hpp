@@ -62,7 +62,7 @@ class link final : public io::fd_handler {
   std::int64_t told_ms = 0;  ///< last frame, or last msg::receiving in the middle of one
   handshake greeting;
   std::unique_ptr<command_exchange> command;  ///< null unless the other end is a command
-  bool command_answered = false;
+  bool command_answered = false;              ///< or a restart check; the end of the connection is then not a failure
   segment_counter segments;
   std::int64_t counted_ms = 0;  ///< when `segments` was last taken
 

@@ -103,6 +103,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   void receive_some(link&);
   bool continue_handshake(link&, kind, const shared_bytes& body);  ///< false: the connection is closed
   bool continue_command(link&, const shared_bytes& body);          ///< likewise
+  void answer_check(link&, const shared_bytes& body);              ///< closes the connection
 
   io::io_thread& loop_;
   io::listener listener_;

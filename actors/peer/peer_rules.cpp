@@ -23,6 +23,11 @@ std::string another_secret(node_id from) {
   return fmt::format("node {} has a different secret than this node (peer-secret)", from);
 }
 
+std::string retired_stranger_text(node_id id) {
+  return fmt::format(
+      "node {} is not a member, and runs on a data directory that was replaced; stop it, or empty that directory", id);
+}
+
 /// A peer that is refused is dialled again about once a second.
 constexpr std::int64_t answer_memory_ms = 5'000;
 /// Callers cannot make the node read its configuration more often than this, for each member.
@@ -117,17 +122,40 @@ handshake_step peer_rules::on_hello(handshake& state, const shared_bytes& body, 
   }
   if (!step.error.empty() && said.error.empty()) ask_file_about(said.from, now_ms);
   if (!step.error.empty() && !said.refusal_is_answered()) return step;
+  step.reply = acceptor_hello(state);
+  if (step.error.empty()) step.result = has_secret ? outcome::awaits_proof : outcome::accepted;
+  return step;
+}
+
+handshake_step::frame peer_rules::acceptor_hello(handshake& state) const {
+  const auto& said = state.said;
   secret_words ours;
-  if (has_secret && !said.wrong_id) {
+  if (!options_.secret.empty() && !said.secret.challenge.empty() && !said.wrong_id) {
     state.challenge = draw_challenge();
     const proving how{false, options_.self, said.from, said.secret.challenge, state.challenge};
     ours = {state.challenge, prove(options_.secret, how)};
     for (const auto& secret : options_.more_secrets)
       if (ours.more_proofs.size() < max_more_proofs) ours.more_proofs.push_back(prove(secret, how));
   }
-  step.reply = {kind::hello, answer_hello(options_, said, options_.ensemble_level, ours)};
-  if (step.error.empty()) step.result = has_secret ? outcome::awaits_proof : outcome::accepted;
-  return step;
+  return {kind::hello, answer_hello(options_, said, options_.ensemble_level, ours)};
+}
+
+/// The caller needs to prove no secret: if it can verify one of our proofs, then it has a secret that we accept.
+handshake_step::frame peer_rules::answer_check(handshake& state, const shared_bytes& body, std::int64_t now_ms) const {
+  state.said = check_hello(options_, body, options_.ensemble_level);
+  const auto& said = state.said;
+  // As in a real handshake, a caller that does not know the name of the ensemble learns nothing about it.
+  if (!said.error.empty() && !said.refusal_is_answered() && !said.we_too_old)
+    return {kind::check, make_refusal("the ensemble's name or the ids differ; compare `ensemble`, `id` and `members`")};
+  auto error = identity_objection(state, now_ms);
+  if (error.empty() && is_retired_stranger(options_, said)) error = retired_stranger_text(said.from);
+  return error.empty() ? acceptor_hello(state) : handshake_step::frame{kind::check, make_refusal(error)};
+}
+
+std::string peer_rules::refusal_in_answer(handshake& state, const handshake_step::frame& answer) const {
+  if (answer.what == kind::check) return "it reports: " + read_refusal(options_, answer.body);
+  state.said = check_hello(options_, answer.body, options_.ensemble_level);
+  return identity_objection(state, 0);
 }
 
 handshake_step peer_rules::on_proof(const handshake& state, const shared_bytes& body, std::int64_t now_ms) const {
@@ -163,7 +191,7 @@ void peer_rules::on_connection_lost(node_id peer, std::int64_t lasted_ms, std::i
   dialer_.on_connection_lost(peer, lasted_ms, now_ms);
 }
 
-std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
+std::string peer_rules::identity_objection(const handshake& state, std::int64_t now_ms) const {
   const auto& said = state.said;
   if (said.wrong_id && said.from == options_.self)
     return claimed_twice(said.from, state.peer_address, state.own_address);
@@ -172,7 +200,16 @@ std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
     return fmt::format("expected node {}, but node {} answered: correct `members` on this node or `id` on that node",
                        state.dialed, said.from);
   if (auto error = certificate_objection(state, now_ms); !error.empty()) return error;
-  if (auto error = secret_objection(state); !error.empty()) return error;
+  return secret_objection(state);
+}
+
+std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
+  if (auto error = identity_objection(state, now_ms); !error.empty()) {
+    // The Hello itself is in order, so the objection is to the certificate or the secret.
+    if (state.said.error.empty() && state.said.from == state.dialed)
+      state.said.cause = status::connection_cause::credentials;
+    return error;
+  }
   const auto of_address = address_objection(state, now_ms);
   if (auto error = joining_objection(state, now_ms); !error.empty()) return error;
   const auto of_instance = instance_objection(state, now_ms);
@@ -262,10 +299,7 @@ std::string peer_rules::address_objection(handshake& state, std::int64_t now_ms)
   if (said.expects_us_at.port != 0)
     return fmt::format("node {} accepts the data directory of this node only if it answers at {}", said.from,
                        said.expects_us_at.text());
-  if (is_retired_stranger(options_, said))
-    return fmt::format(
-        "node {} is not a member, and runs on a data directory that was replaced; stop it, or empty that directory",
-        said.from);
+  if (is_retired_stranger(options_, said)) return retired_stranger_text(said.from);
   if (!is_misplaced(said) || is_successor(state, now_ms)) return {};
   said.expected_at = expected_address(options_, said);
   // A replaced machine may call for ever. If it is back at the address, the next regular dial finds it.

@@ -55,6 +55,11 @@ class peer_rules {
   shared_bytes first_hello(handshake&) const;
   handshake_step on_hello(handshake&, const shared_bytes& body, std::int64_t now_ms);
   handshake_step on_proof(const handshake&, const shared_bytes& body, std::int64_t now_ms) const;
+  /// Answers the Hello of a restart check, and remembers nothing. Only objections that outlast a restart of the caller count: not
+  /// its present connection, and not a new data directory that still has to answer at its address.
+  handshake_step::frame answer_check(handshake&, const shared_bytes& body, std::int64_t now_ms) const;
+  /// For the node that checks: why either end would refuse the connection. Empty if neither would.
+  std::string refusal_in_answer(handshake&, const handshake_step::frame& answer) const;
   /// Call it for each accepted peer. True: this node has joined the peer's ensemble, and must close all other connections.
   bool joins(const handshake& accepted) { return join_history(options_, accepted.said); }
   /// Call it for each refused peer. True: the peer is a recovered member. The fence is stored, and the node must restart.
@@ -90,6 +95,7 @@ class peer_rules {
     std::int64_t ask_again_ms = 0;
   };
 
+  handshake_step::frame acceptor_hello(handshake&) const;
   void ask_file_about(node_id, std::int64_t now_ms);
   bool has_answered_at_address(node_id, zab::instance_id) const;
   /// Null unless the file on disk had a new host for the member a moment ago.
@@ -100,6 +106,7 @@ class peer_rules {
   faction with_answers(faction, std::int64_t now_ms) const;
   // These return an empty text if they have no objection.
   std::string objection(handshake&, std::int64_t now_ms);
+  std::string identity_objection(const handshake&, std::int64_t now_ms) const;
   std::string instance_objection(const handshake&, std::int64_t now_ms) const;
   std::string address_objection(handshake&, std::int64_t now_ms);
   std::string joining_objection(handshake&, std::int64_t now_ms);

@@ -15,14 +15,23 @@ namespace {
 
 bool is_expected_frame(const link& l, kind what) {
   if (what == kind::command) return l.state == link::phase::accepted && !l.command_answered;
+  if (what == kind::check) return l.state == link::phase::accepted && !l.command;
   if (l.state == link::phase::up) return what != kind::hello && what != kind::proof;
   return !l.command && what == (l.state == link::phase::proving ? kind::proof : kind::hello);
+}
+
+bool begins_with_check(const link& l) {
+  header first;
+  return ::recv(l.fd.get(), &first, sizeof first, MSG_PEEK) == sizeof first && first.size % 8 == 0 &&
+         first.what == static_cast<std::uint16_t>(kind::check);
 }
 
 }  // namespace
 
 void peer_links::on_link_ready(link& l, std::uint32_t events) {
   if (l.state == link::phase::connecting) return on_connected(l);
+  // A restart check without TLS must get its refusal, because a closed connection would only count as unchecked.
+  if (l.state == link::phase::accepted && !l.secured && begins_with_check(l)) l.without_tls = true;
   if (!is_readable(l)) return;
   if (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) receive(l);
   if (l.state != link::phase::gone && (events & EPOLLOUT)) flush(l);
@@ -52,6 +61,9 @@ void peer_links::receive_some(link& l) {
   auto [data, size] = l.in.prepare();
   auto n = l.receive(data, size);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
+  // With TLS 1.3, the dialer learns only from the answer to its Hello that its certificate was refused.
+  const bool is_refused = n < 0 && errno == EPROTO && l.state == link::phase::answering;
+  if (is_refused) return drop(l, l.why(), false, status::connection_cause::credentials);
   if (n < 0) return drop(l, l.why());
   if (n == 0) return drop(l, "the peer closed the connection", true);
   l.in.add(static_cast<std::size_t>(n));
@@ -122,8 +134,23 @@ bool peer_links::continue_command(link& l, const shared_bytes& body) try {
   return false;
 }
 
+void peer_links::answer_check(link& l, const shared_bytes& body) {
+  const bool lacks_tls = !l.secured && options_.certificates && options_.tls_required;
+  const auto answer =
+      lacks_tls ? handshake_step::frame{kind::check, make_refusal("its peers must use TLS (peer-tls-certificate)")}
+                : rules_.answer_check(l.greeting, body, loop_.now_ms());
+  l.out.push(answer.what, answer.body);
+  l.flush();
+  l.command_answered = true;
+  drop(l, {});
+}
+
 bool peer_links::continue_handshake(link& l, kind what, const shared_bytes& body) {
   if (what == kind::command) return continue_command(l, body);
+  if (what == kind::check) {
+    answer_check(l, body);
+    return false;
+  }
   const auto step = what == kind::hello ? rules_.on_hello(l.greeting, body, loop_.now_ms())
                                         : rules_.on_proof(l.greeting, body, loop_.now_ms());
   const auto& said = l.greeting.said;

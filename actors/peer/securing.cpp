@@ -40,7 +40,8 @@ void peer_links::on_shaken(tls::shaken& s) {
   if (!s.secured) {
     const bool may_be_open = dialled && !s.was_answered && !options_.tls_required;
     if (may_be_open) peers_[l.peer].dial_open = true;
-    return drop(l, may_be_open ? "the peer does not use TLS yet: retrying without TLS" : s.error);
+    return drop(l, may_be_open ? "the peer does not use TLS yet: retrying without TLS" : s.error, false,
+                s.was_answered ? status::connection_cause::credentials : status::connection_cause::other);
   }
   l.fd = std::move(s.fd);
   l.secured = std::move(s.secured);

@@ -1,7 +1,7 @@
 #include "actors/tls/live_certificates.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
-#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <spdlog/spdlog.h>
@@ -10,7 +10,6 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
-#include <new>
 #include <utility>
 
 #include "actors/tls/key_choice.hpp"
@@ -36,28 +35,31 @@ std::vector<std::int64_t> version_of_files(const settings& s) {
   return version;
 }
 
-/// Why a node with the same CAs would refuse this node's certificate; empty if it would not. A node both dials and accepts.
-std::string why_peers_refuse(SSL_CTX& context) {
-  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
-    const auto& own = presented_identity(context, purpose == X509_PURPOSE_SSL_SERVER ? role::server : role::client);
-    const std::shared_ptr<STACK_OF(X509)> chain(sk_X509_new_null(), [](STACK_OF(X509) * list) { sk_X509_free(list); });
-    for (const auto& one : own.chain)
-      if (!chain || sk_X509_push(chain.get(), one.get()) <= 0) throw std::bad_alloc();
-    const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
-                                                                                X509_STORE_CTX_free);
-    if (!check ||
-        X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(&context), own.chain.front().get(), chain.get()) != 1)
-      throw std::bad_alloc();
-    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
-    X509_STORE_CTX_set_purpose(check.get(), purpose);
-    const bool is_accepted = X509_verify_cert(check.get()) == 1;
-    ERR_clear_error();
-    if (!is_accepted) return X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+/// When the last of the presented certificates becomes valid, in seconds since 1970.
+std::int64_t valid_from_s(const SSL_CTX& context) {
+  std::int64_t latest_s = 0;
+  for (const auto& certificate : presented_identity(context, role::server).chain) {
+    std::tm parts{};
+    if (ASN1_TIME_to_tm(X509_get0_notBefore(certificate.get()), &parts) == 1)
+      latest_s = std::max<std::int64_t>(latest_s, ::timegm(&parts));
   }
-  return {};
+  return latest_s;
+}
+
+bool is_usable_now(const SSL_CTX& context) {
+  const auto now_s = std::time(nullptr);
+  return valid_from_s(context) <= now_s &&
+         now_s < end_of(presented_identity(context, role::server).chain.front().get());
 }
 
 }  // namespace
+
+std::string why_not_valid_yet(const SSL_CTX& context, const settings& files) {
+  const std::time_t from_s = valid_from_s(context);
+  if (from_s <= std::time(nullptr)) return {};
+  return fmt::format("{}: the certificate is not valid before {:%F %T} UTC; wait until then, or correct the clock",
+                     files.certificate.string(), fmt::gmtime(from_s));
+}
 
 live_certificates::live_certificates(std::string whose, settings s, other_end who)
     : whose_(std::move(whose)),
@@ -65,6 +67,7 @@ live_certificates::live_certificates(std::string whose, settings s, other_end wh
       settings_(std::move(s)),
       version_(version_of_files(settings_)),
       now_(load(settings_, who_)) {
+  if (const auto why = why_not_valid_yet(*now_.context, settings_); !why.empty()) spdlog::warn(whose_ + ": " + why);
   remind();
 }
 
@@ -78,7 +81,15 @@ std::vector<expiry> live_certificates::expiries() const {
   return now_.expiries;
 }
 
-void live_certificates::use(loaded fresh) {
+void live_certificates::use(loaded fresh, const settings& files) {
+  if (auto why = why_not_valid_yet(*fresh.context, files); !why.empty() && is_usable_now(*context())) {
+    if (why != error_) spdlog::warn(fmt::format("{}: the former certificates stay in use: {}", whose_, why));
+    error_ = std::move(why);
+    // The former certificate may expire first, and the clock may be corrected.
+    const auto until_valid = std::chrono::seconds(valid_from_s(*fresh.context) - std::time(nullptr));
+    retry_at_ = std::chrono::steady_clock::now() + std::min(until_valid, retry_after);
+    return;
+  }
   {
     std::lock_guard lock(mutex_);
     now_ = std::move(fresh);
@@ -95,8 +106,9 @@ void live_certificates::look() {
   const bool changed = version != version_;
   if (!changed && (error_.empty() || std::chrono::steady_clock::now() < retry_at_)) return;
   version_ = std::move(version);
+  if (changed) ++file_changes_;
   try {
-    use(load(settings_, who_));
+    use(load(settings_, who_), settings_);
   } catch (const std::exception& e) {
     if (changed || error_ != e.what())
       spdlog::error(fmt::format("{}: the former certificates stay in use: {}", whose_, e.what()));
@@ -109,7 +121,7 @@ void live_certificates::reload(settings fresh) {
   std::lock_guard lock(loading_);
   fresh.ticket_secret = settings_.ticket_secret;
   auto version = version_of_files(fresh);
-  use(load(fresh, who_));
+  use(load(fresh, who_), fresh);
   if (who_ == other_end::client && settings_.of_clients == demand::need && fresh.of_clients != demand::need) {
     spdlog::warn(whose_ +
                  ": clients without a certificate are now admitted; if that is not intended, check 'tls-ca' "
@@ -124,14 +136,6 @@ void live_certificates::remind() const {
   auto due = expiries();
   std::erase_if(due, [&](const expiry& one) { return one.warning(now_s).empty(); });
   if (!due.empty()) spdlog::warn(std::ranges::min(due, {}, &expiry::at_s).warning(now_s));
-  if (who_ != other_end::node) return;
-  // Open peer connections hide this fault until the next restart. It is only a warning, because the peers may have other CAs.
-  if (const auto why = why_peers_refuse(*context()); !why.empty()) {
-    spdlog::warn(fmt::format(
-        "{}: 'peer-tls-certificate' fails verification against 'peer-tls-ca' ({}). Nodes with the same CAs will "
-        "refuse new connections with this node; install a matching certificate or add its CA on all nodes",
-        whose_, why));
-  }
 }
 
 certificate_keeper::certificate_keeper(list all, observer on_checked)

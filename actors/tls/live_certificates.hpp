@@ -1,6 +1,7 @@
 #pragma once
 /// Certificates whose files may change while a node serves: new connections get the new ones, those that exist stay.
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -15,6 +16,9 @@
 
 namespace troupe::tls {
 
+/// Empty if the certificate that a loaded context presents has begun to be valid. Otherwise one line that names the file.
+std::string why_not_valid_yet(const SSL_CTX&, const settings&);
+
 class live_certificates {
  public:
   /// `whose`: for the log. Throws as `load` does.
@@ -27,14 +31,18 @@ class live_certificates {
   void look();
   /// Loads these files now, and watches them from now on. Throws as `load` does, and then changes nothing.
   void reload(settings);
+  /// How often `look` has found changed files, usable or not.
+  std::uint64_t file_changes() const { return file_changes_; }
   /// Warns of a certificate that expires soon.
   void remind() const;
 
  private:
-  void use(loaded);
+  /// A certificate that is not valid yet does not replace a valid one. `look` then tries it again.
+  void use(loaded, const settings& files);
 
   const std::string whose_;
   const other_end who_;
+  std::atomic<std::uint64_t> file_changes_ = 0;
 
   std::mutex loading_;  ///< guards the next four; a handshake never waits for it
   settings settings_;

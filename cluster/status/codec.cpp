@@ -150,6 +150,7 @@ void write(wire::LinkReport::Builder to, const link_report& from) {
   to.setEchoUs(from.echo_us);
   to.setProblem(from.problem.c_str());
   to.setCallsFrom(from.calls_from.c_str());
+  to.setIsRefused(from.is_refused);
 }
 
 link_report read(wire::LinkReport::Reader from) {
@@ -160,7 +161,30 @@ link_report read(wire::LinkReport::Reader from) {
           from.getLossPercent(),
           read_time(from.getEchoUs()),
           read_text(from.getProblem()),
-          read_text(from.getCallsFrom())};
+          read_text(from.getCallsFrom()),
+          from.getIsRefused()};
+}
+
+void write(wire::RestartReport::Builder to, const restart_report& from) {
+  to.setRequests(from.requests);
+  if (!from.last) return;
+  to.setHasResult(true);
+  to.setError(from.last->error.substr(0, max_text_bytes).c_str());
+  to.setBeganMs(from.last->began_ms);
+  auto refusals = to.initRefusals(size_of(from.last->refusals));
+  for (unsigned i = 0; i < refusals.size(); ++i) {
+    refusals[i].setPeer(from.last->refusals[i].peer);
+    refusals[i].setReason(from.last->refusals[i].reason.c_str());
+  }
+}
+
+restart_report read(wire::RestartReport::Reader from) {
+  restart_report to{from.getRequests()};
+  if (!from.getHasResult()) return to;
+  to.last = restart_result{.error = read_text(from.getError()), .began_ms = read_time(from.getBeganMs())};
+  for (const auto one : limited(from.getRefusals()))
+    to.last->refusals.push_back({one.getPeer(), read_text(one.getReason())});
+  return to;
 }
 
 void write(wire::DiskUsage::Builder to, const disk_usage& from) {
@@ -321,6 +345,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setFencedBy(from.fenced_by);
   to.setStandbyLagMs(from.standby_lag_ms);
   to.setListedAt(address_text(from.listed_at).c_str());
+  if (from.restart) write(to.initRestart(), *from.restart);
   to.setHttpTls(from.http_tls);
   to.setUptimeMs(from.uptime_ms);
   to.setMirrorProblem(static_cast<std::uint8_t>(from.mirror));
@@ -356,6 +381,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.fenced_by = from.getFencedBy();
   to.standby_lag_ms = from.getStandbyLagMs() < 0 ? -1 : read_amount(from.getStandbyLagMs());
   to.listed_at = read_address(from.getListedAt());
+  if (from.hasRestart()) to.restart = read(from.getRestart());
   to.http_tls = from.getHttpTls();
   to.uptime_ms = read_amount(from.getUptimeMs());
   to.mirror = read_enum(from.getMirrorProblem(), mirror_problem::awaits_machines);
@@ -402,7 +428,7 @@ node_entry read(wire::NodeEntry::Reader from) {
   to.connected = from.getConnected();
   to.connection_problem = read_text(from.getConnectionProblem());
   to.cause = from.getCause() == cause_not_sent ? cause_in_text(to.connection_problem)
-                                               : read_enum(from.getCause(), connection_cause::unserved_restore_id);
+                                               : read_enum(from.getCause(), connection_cause::credentials);
   to.changed_ms = read_amount(from.getChangedMs());
   to.known_level = from.getKnownLevel();
   to.client_address = read_address(from.getClientAddress());

@@ -12,6 +12,7 @@ enum class connection_cause : std::uint8_t {
   other_ensemble_id,    ///< with the same restore id
   other_restore_id,     ///< one of the two was restored or recovered
   unserved_restore_id,  ///< likewise, and the peer's ensemble has not written its founding record
+  credentials,          ///< one end does not accept the certificate or the peer secret of the other
 };
 
 constexpr bool is_other_ensemble(connection_cause cause) {

@@ -87,6 +87,7 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
   diagnose_quorum(view, found);
   diagnose_resources(view, found);
   diagnose_memory(view, found);
+  diagnose_restarts(view, found);
   diagnose_configuration(view, found);
   diagnose_extensions(view, found);
   diagnose_backups(view, found);

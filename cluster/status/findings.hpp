@@ -14,7 +14,8 @@ std::vector<finding> diagnose(const ensemble_view&, const std::vector<finding>& 
 struct stop_verdict {
   bool safe = false;
   std::string reason{};
-  bool is_transient = false;  ///< the obstacle is a connection that may be back in a moment
+  bool is_transient = false;   ///< the obstacle is a connection that may be back in a moment
+  bool cannot_return = false;  ///< the obstacle is the node's restart check, which no waiting cures
 };
 
 /// A quorum of the voters serves clients, with a leader or as mirrors of ZooKeeper.
@@ -22,6 +23,12 @@ bool quorum_serves(const ensemble_view&);
 
 /// A node is safe to stop if the other voters that are known to be in sync can serve without it (links.hpp).
 stop_verdict safe_to_stop(const ensemble_view&, node_id);
+
+/// Refuses the stop also if the node is in sync, and its last restart check has shown that it could not come back. A node that is not
+/// in sync may always be stopped for a repair.
+stop_verdict with_restart_check(stop_verdict, const ensemble_view&, node_id);
+/// With the leader, or as a mirror with ZooKeeper.
+bool is_in_sync(const ensemble_view&, node_id);
 
 /// "healthy", "degraded" or "down"
 const char* state_name(const ensemble_status&);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/text.hpp"
@@ -119,6 +120,10 @@ std::string pairs_text(const ensemble_view& view, const std::vector<node_id>& no
 }
 
 remedy repair_network(const ensemble_view& view, const std::vector<node_id>& nodes, link_state best, link_state worst) {
+  std::set<node_id> refused;
+  for (const auto& [a, b] : pairs_in(view, nodes, best, worst))
+    if (refuses_credentials(view, a, b)) refused.insert({a, b});
+  if (!refused.empty()) return match_credentials({refused.begin(), refused.end()});
   return {"Repair the network between " + pairs_text(view, nodes, best, worst) +
               ". Check firewalls, routes, bandwidth and MTU in both directions, and the addresses in `members`.",
           "",

@@ -11,6 +11,7 @@
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/status/disk_usage.hpp"
+#include "cluster/status/restart_report.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "schema/epoch_chain.hpp"
 #include "schema/levels.hpp"
@@ -94,6 +95,7 @@ struct link_report {
   std::int64_t echo_us = 0;        ///< `sent_us` of the peer's last report, plus the time since it arrived; 0: none
   std::string problem{};           ///< why it is not connected, as far as known
   std::string calls_from{};        ///< the host of a connected peer that does not answer at its address in the file
+  bool is_refused = false;         ///< `problem` is a certificate or a peer secret that one end does not accept
 };
 
 /// Requests that the node has recently refused for lack of memory (refusal_meter.hpp).
@@ -150,7 +152,8 @@ struct node_report {
   endpoint expected_at{};         ///< its peers refuse its data directory unless it answers there; port 0: they do not
   endpoint listed_at{};           ///< its own entry in its configuration file
   node_id fenced_by = 0;          ///< it does not serve, because this member was recovered into a new ensemble
-  std::int64_t standby_lag_ms = -1;  ///< of an observer (standby_lag.hpp); -1: unknown, or it is a voter
+  std::optional<restart_report> restart{};  ///< nothing: its release has no restart check
+  std::int64_t standby_lag_ms = -1;         ///< of an observer (standby_lag.hpp); -1: unknown, or it is a voter
 
   // ---- load and resources
   std::uint64_t connections = 0;

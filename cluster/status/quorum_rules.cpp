@@ -600,6 +600,9 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
       to.push_back(raise_memory(view, id));
     else if (process_of(view, id) == process_state::hangs)
       to.push_back(restart_hanging_node(view, id));
+    else if (process_of(view, id) != process_state::stopped &&
+             std::ranges::any_of(view.nodes, [&](const auto& peer) { return refuses_credentials(view, id, peer.id); }))
+      to.push_back(match_credentials({id}));
     else
       (view.report_of(id) != nullptr ? running : by_command[node_commands(view, id).start()]).push_back(id);
   }

@@ -24,6 +24,7 @@ enum class action : std::uint8_t {
   repair_checkpoint_volume,
   raise_memory,
   renew_certificate,
+  repair_files,  ///< the configuration, or a file that it names
   update_members_file,
   upgrade_node,
   promote_observer,

@@ -13,6 +13,7 @@ void diagnose_quorum(const ensemble_view&, std::vector<finding>&);
 void diagnose_memory(const ensemble_view&, std::vector<finding>&);
 void diagnose_resources(const ensemble_view&, std::vector<finding>&);
 void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
+void diagnose_restarts(const ensemble_view&, std::vector<finding>&);
 void diagnose_extensions(const ensemble_view&, std::vector<finding>&);
 void diagnose_mirror(const ensemble_view&, std::vector<finding>&);
 void diagnose_backups(const ensemble_view&, std::vector<finding>&);
@@ -35,7 +36,10 @@ severity severity_of(health::state);
 
 /// Nodes that one command starts share a remedy.
 void add_start_remedies(const ensemble_view&, const std::vector<node_id>&, std::vector<remedy>& to);
-/// For the connections that pairs_text names.
+/// One of the two has dialed the other, and the handshake has failed at a certificate or at the peer secret.
+bool refuses_credentials(const ensemble_view&, node_id, node_id);
+remedy match_credentials(const std::vector<node_id>&);
+/// For the connections that pairs_text names. If they are refused, the remedy is to match the credentials instead.
 remedy repair_network(const ensemble_view&, const std::vector<node_id>& nodes, link_state best, link_state worst);
 remedy raise_memory(const ensemble_view&, node_id);
 std::optional<finding> low_disk(const ensemble_view&, const node_entry&);

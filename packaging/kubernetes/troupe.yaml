@@ -117,7 +117,7 @@ spec:
                 command:
                   - /bin/sh
                   - -c
-                  - exec troupe status --config-file=/etc/troupe/node.conf --safe-to-stop=$((${HOSTNAME##*-} + 1)) --wait
+                  - exec troupe status --config-file=/etc/troupe/node.conf --safe-to-stop=$((${HOSTNAME##*-} + 1)) --skip-restart-check --wait
           # A node without a quorum is alive but not ready, so Kubernetes does not restart it.
           livenessProbe:
             exec: {command: [bash, -c, "exec 3<>/dev/tcp/127.0.0.1/2181 && printf ruok >&3 && grep -q imok <&3"]}

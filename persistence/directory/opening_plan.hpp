@@ -24,5 +24,7 @@ struct opening_plan {
 
 /// Throws storage_error if the node must not start.
 opening_plan plan_opening(const directory_state&, const storage_settings&);
+/// The same, after it has refused the remains of an interrupted or misplaced restore. For that it reads the volume.
+opening_plan check_and_plan(const directory_state&, const storage_settings&, volume&);
 
 }  // namespace troupe::persistence

@@ -151,12 +151,6 @@ void refuse_misplaced_restore(const directory_state& found, volume& on) {
                       "; repeat the restore with --into=" + directory.string());
 }
 
-opening_plan check_and_plan(const directory_state& found, const storage_settings& s, volume& on) {
-  refuse_misplaced_restore(found, on);
-  refuse_unfinished(found, on);
-  return plan_opening(found, s);
-}
-
 void take_from_member(const directory_state& found, node_id self, medium& on) {
   const auto former = found.owner->value();
   if (!*found.is_copy) mark_borrowed(found.path, former.node, on);
@@ -262,6 +256,12 @@ zab::log_state state_of(const storage& s) {
   out.epochs = s.epochs;
   out.last_client_write = s.last_client_write;
   return out;
+}
+
+opening_plan check_and_plan(const directory_state& found, const storage_settings& s, volume& on) {
+  refuse_misplaced_restore(found, on);
+  refuse_unfinished(found, on);
+  return plan_opening(found, s);
 }
 
 storage open_storage(const storage_settings& s, volume& on) {

@@ -119,7 +119,9 @@ constexpr std::array list{
         "node names its leader. Lasting failures of writes, and a lasting loss of fault tolerance, are reported."},
     check_info{"connected_majority_serves",
                "A majority in which every voter reaches every other commits writes, whatever else is cut."},
-    check_info{"safe_to_stop", "Writes go on after the stop of a node that any node's status calls safe to stop."},
+    check_info{
+        "safe_to_stop",
+        "Writes go on after the stop of a node that any node's status calls safe to stop, and that node returns."},
     check_info{"remedies_work", "The first remedy of a finding ends that finding, and loses no data."},
     check_info{
         "orders_from_members",

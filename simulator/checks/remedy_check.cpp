@@ -7,6 +7,7 @@
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
 #include "schema/jute.hpp"
+#include "simulator/checks/return_check.hpp"
 #include "simulator/faults/lasting_faults.hpp"
 
 namespace troupe::sim {
@@ -182,6 +183,7 @@ void remedy_check::follow_findings() {
     return world_.breach("remedies_work", "the remedies lead in a circle: " +
                                               (now && now->has_warnings() ? now->findings.front().summary : ""));
   }
+  if (!lacks_machine_) return_check(world_, nodes_, step_, steps_).run();
   check_truth();
 }
 

@@ -28,6 +28,7 @@ std::string counter_of(action what) {
                              "repair checkpoint volume",
                              "raise memory",
                              "renew certificate",
+                             "repair files",
                              "update members file",
                              "upgrade node",
                              "promote observer",
@@ -103,6 +104,12 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
     case action::renew_certificate:
       one.stats->certificate_ends_s = 0;
       return std::exchange(one.certificate_expires_s, 0) != 0;
+    case action::repair_files: {
+      const bool was_broken = !one.file.ensemble.empty() || !one.file.peer_secret.empty();
+      one.file.ensemble.clear();
+      one.file.peer_secret.clear();
+      return was_broken;
+    }
     case action::record_address:
       if (const auto listed = view.report_of(one.id)->listed_at; listed.host == one.host) {
         auto members = nodes_.membership().members;

@@ -108,7 +108,7 @@ REQUEST_TYPES = {
 
 WORDS = {
     **dict.fromkeys("dump wchc wchp".split(), PATHS),
-    **dict.fromkeys("apiv conf cons crst diag dirs envi ftfl gtmk hash isro lgif mntr ruok srst srvr stat stmk wchs".split(), NOTHING),
+    **dict.fromkeys("apiv conf cons crst diag dirs envi ftfl gtmk hash isro lgif mntr rchk ruok srst srvr stat stmk wchs".split(), NOTHING),
 }
 
 COMMANDS = {

@@ -155,7 +155,7 @@ event_names remedy_events() {
           "remedy: free disk space", "remedy: repair disk",       "remedy: repair checkpoint volume",
           "remedy: raise memory",    "remedy: renew certificate", "remedy: update members file",
           "remedy: upgrade node",    "remedy: promote observer",  "remedy: add voter",
-          "remedy: equalize votes",  "remedy: repair repository"};
+          "remedy: equalize votes",  "remedy: repair repository", "remedy: repair files"};
 }
 
 /// The outcomes of the last phases, by their names.

@@ -70,7 +70,8 @@ ALLOWED = {
     "actors/mirror": "cluster/* persistence/* actors/mirror/protocol actors actors/io actors/tls actors/zkclient actors/admin actors/config "
                      "actors/operations/migration",
     "actors/node": "cluster/* persistence/* actors actors/core actors/io actors/tls actors/audit actors/admin actors/gateway actors/peer "
-                   "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror actors/mirror/protocol",
+                   "actors/config actors/extension actors/http actors/backup actors/kerberos actors/mirror actors/mirror/protocol "
+                   "actors/zkclient",
 
     "simulator/history": "",
     "simulator/disk": "persistence/*",

@@ -88,7 +88,7 @@ FILE_WRITE = re.compile(r"\b(persistence|backup|mirror)::((write|mark|remove)_\w
                         r"filesystem::(remove|rename|create_|copy|resize)|\bofstream\b|\bO_CREAT\b|mode::(?!read\b)\w+|commit_point_\.write")
 # These write only before the actors start or after they have ended, in another process, outside the data directory, or on behalf of a
 # row above.
-NOT_ACTORS = ("actors/node/node_data", "actors/node/start_data", "actors/node/order_desk", "actors/node/start_record", "actors/config/preflight",
+NOT_ACTORS = ("actors/node/node_data", "actors/node/start_data", "actors/node/order_desk", "actors/node/start_record", "actors/node/local_status",
               "actors/mirror/stale_import", "actors/mirror/protocol/recopy", "actors/mirror/protocol/note", "actors/backup/backup_service",
               "actors/audit/", "actors/extension/audit_file", "actors/client/", "actors/operations/")
 

@@ -245,7 +245,7 @@ class Trust(CertificateTest):
         self.make("server", "issuing", (*LEAF, "-addext", "extendedKeyUsage=serverAuth"))
         for name, why in ("stranger", "unable to get local issuer"), ("server", "certificate purpose"):
             self.join("link.pem", name + ".pem")
-            self.assertRegex(self.reload(), "warning .*'peer-tls-certificate' fails verification .*" + why)
+            self.log.wait_for(re.compile("warning .*'peer-tls-certificate' fails verification .*" + why))
 
     def test_a_reload_that_stops_requiring_client_certificates_warns(self):
         self.start(self.with_tls("node.pem", 'tls-ca = "issuing.crt"'))

@@ -35,6 +35,8 @@ class node_access {
   virtual bool accepts_connections(const endpoint&) = 0;
   /// The same text as the answer to `diag`.
   virtual std::optional<std::string> get_status(const http_port&) = 0;
+  /// Has the effect of the word `rchk`.
+  virtual void request_restart_check(const http_port&) {}
   virtual bool is_same_directory(const std::string&, const std::string&) = 0;
   virtual std::int64_t now_ms() = 0;
 };

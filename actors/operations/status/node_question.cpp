@@ -45,9 +45,17 @@ void add_summary(node_access& access, const named_node& node, status::node_repor
   to.summary = std::move(report);
 }
 
+/// The command shows the node's certificate files to the client port, so broken files make that port seem silent. A node that hangs
+/// leaves its last status behind too, but that status is older than the timeout of the port.
+optional_status current_local_status(node_access& access, const named_node& node) {
+  constexpr std::int64_t max_age_ms = 900;
+  auto local = node.read_local_status ? decode_fetched(node.read_local_status()) : std::nullopt;
+  return local && access.now_ms() - local->view.now_ms <= max_age_ms ? local : std::nullopt;
+}
+
 }  // namespace
 
-status::node_answer ask_node(node_access& access, const named_node& node) {
+status::node_answer ask_node(node_access& access, const named_node& node, bool wants_restart_checks) {
   using enum status::process_state;
   status::node_answer answer{.id = node.id, .deployed = node.deployed, .disk = node.disk};
   const bool is_stopped = node.pid == 0U;
@@ -58,21 +66,33 @@ status::node_answer ask_node(node_access& access, const named_node& node) {
     answer.problem = "it is " + node.start_progress;
     return answer;
   }
+  auto local = port_answers || is_stopped ? std::nullopt : current_local_status(access, node);
   if (node.pid) {
     answer.client_address = node.client_address;
-    answer.process = is_stopped ? stopped : port_answers ? answers : hangs;
+    answer.process = is_stopped ? stopped : port_answers || local ? answers : hangs;
     answer.problem = is_stopped ? "it is not running" : "its process does not answer";
-    if (!port_answers) return answer;
+    if (!port_answers && !local) return answer;
   } else {
     answer.problem = "its client port " + node.port.text() + " does not answer";
   }
   const auto metrics = port_answers ? report_from_metrics(access, node.port, node.id) : status::node_report{};
-  if (port_answers && may_know_diag(metrics)) answer.status = decode_fetched(access.ask(node.port, "diag"));
+  // A request for restart checks takes the way that the status has come. An earlier release would not know the request.
+  const auto takes_request = [&] {
+    return wants_restart_checks && answer.status && answer.status->view.report_of(answer.status->view.self)->restart;
+  };
+  if (port_answers && may_know_diag(metrics)) {
+    answer.status = decode_fetched(access.ask(node.port, "diag"));
+    if (takes_request()) access.ask(node.port, "rchk");
+  }
   // Its `four-letter-words` may lack `diag`, or its only client port may need a certificate.
-  if (!answer.status && node.http.where.port != 0) answer.status = decode_fetched(access.get_status(node.http));
-  // A node that hangs would leave its last status there, so its port must answer.
-  if (!answer.status && port_answers && node.read_local_status)
-    answer.status = decode_fetched(node.read_local_status());
+  if (!answer.status && node.http.where.port != 0) {
+    answer.status = decode_fetched(access.get_status(node.http));
+    if (takes_request()) access.request_restart_check(node.http);
+  }
+  if (!answer.status && (port_answers || local) && node.read_local_status) {
+    answer.status = local ? std::move(local) : decode_fetched(node.read_local_status());
+    if (takes_request() && node.request_local_check) node.request_local_check();
+  }
   // Another node may have taken the port.
   if (answer.status && node.pid && answer.status->view.report_of(answer.status->view.self)->deployed.pid != node.pid)
     answer.status.reset();

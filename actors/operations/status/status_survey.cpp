@@ -161,7 +161,7 @@ class survey_run {
     // A machine that is off would cost a timeout, and its answer would not change the verdict.
     const auto* best = status::best_informed(answers_);
     if (node.port.port != 0 && !node.pid && best != nullptr && best->status->view.is_serving()) return;
-    auto answer = ask_node(access_, node);
+    auto answer = ask_node(access_, node, named_.wants_restart_checks);
     if (answer.status || node.id != 0) add(std::move(answer), node.port);
   }
 
@@ -219,7 +219,7 @@ class survey_run {
     for (const auto& port : client_ports_of(view, entry)) {
       // A loopback port is that of this machine, so only an answer with the member's id counts.
       const auto assumed_id = is_remote && is_loopback(port.host) ? node_id{0} : entry.id;
-      auto answer = ask_node(access_, {.id = assumed_id, .port = port});
+      auto answer = ask_node(access_, {.id = assumed_id, .port = port}, named_.wants_restart_checks);
       if (answer.id != entry.id || (answer.status && !is_ours(answer.status->view))) continue;
       const bool is_silent = answer.is_silent();
       add(std::move(answer), port);
@@ -258,16 +258,26 @@ std::vector<http_port> http_ports_of(const surveyed_ensemble& surveyed) {
 }
 
 status::stop_verdict confirm_safe_to_stop(const status::ensemble_view& first, node_id id,
-                                          const std::function<status::ensemble_view(int)>& survey_after) {
+                                          const std::function<status::ensemble_view(int)>& survey_after,
+                                          bool checks_restart) {
   constexpr int pause_ms = 600;
   constexpr int max_attempts = 8;
   auto verdict = status::safe_to_stop(first, id);
   if (!verdict.safe && !verdict.is_transient) return verdict;
-  for (int attempt = 0; attempt < max_attempts; ++attempt) {
-    verdict = status::safe_to_stop(status::with_fresh_reports(survey_after(pause_ms), first), id);
-    if (verdict.safe) break;
+  // A peer that does not answer makes a check last 3 seconds, and the check that is running at the question does not count.
+  constexpr int max_attempts_with_check = 16;
+  for (int attempt = 1;; ++attempt) {
+    const auto view = survey_after(pause_ms);
+    verdict = status::safe_to_stop(status::with_fresh_reports(view, first), id);
+    if (!verdict.safe && attempt < max_attempts) continue;
+    const auto* report = view.report_of(id);
+    const bool has_check = checks_restart && report != nullptr && report->restart && status::is_in_sync(view, id);
+    if (!verdict.safe || !has_check) return verdict;
+    if (status::has_fresh_restart_check(view, first, id)) return status::with_restart_check(verdict, view, id);
+    if (attempt < max_attempts_with_check) continue;
+    verdict.reason += "; its restart check has not ended in time";
+    return verdict;
   }
-  return verdict;
 }
 
 }  // namespace troupe::operations

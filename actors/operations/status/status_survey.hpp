@@ -23,12 +23,14 @@ struct named_node {
   std::optional<status::full_disk> disk{};
   /// Returns the same text as `diag`, without asking a port. Empty unless the node runs on this machine.
   std::function<std::optional<std::string>()> read_local_status{};
+  std::function<void()> request_local_check{};  ///< likewise, for the word `rchk`
 };
 
 struct named_ensemble {
   std::vector<named_node> nodes{};
-  std::string name{};         ///< empty: no configuration was named
-  zab::membership members{};  ///< likewise
+  std::string name{};                 ///< empty: no configuration was named
+  zab::membership members{};          ///< likewise
+  bool wants_restart_checks = false;  ///< the nodes that give their status are asked to start the checks of all nodes
 };
 
 struct surveyed_ensemble {
@@ -50,8 +52,10 @@ surveyed_ensemble survey(const named_ensemble&, node_access&);
 /// The HTTP port of each node, as seen from the machine that has run the survey.
 std::vector<http_port> http_ports_of(const surveyed_ensemble&);
 
-/// A voter whose machine has just stopped still looks healthy in `first`, so later reports must confirm it.
+/// A voter whose machine has just stopped still looks healthy in `first`, so later reports must confirm it. If the node
+/// has a restart check, a fresh one must pass too; `survey_after` has to ask for it. A check that does not end in time refuses nothing.
 status::stop_verdict confirm_safe_to_stop(const status::ensemble_view& first, node_id,
-                                          const std::function<status::ensemble_view(int pause_ms)>& survey_after);
+                                          const std::function<status::ensemble_view(int pause_ms)>& survey_after,
+                                          bool checks_restart = true);
 
 }  // namespace troupe::operations

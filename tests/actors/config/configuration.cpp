@@ -9,6 +9,9 @@
 #include <sstream>
 #include <utility>
 
+#include "actors/node/check/own_files.hpp"
+#include "actors/node/check/restart_check.hpp"
+
 namespace troupe {
 namespace {
 
@@ -354,7 +357,7 @@ TEST_CASE("a file that is not there is an error that names it") {
   CHECK(contains(result.errors[0], "/nonexistent/node.conf: cannot be read: No such file"));
 }
 
-TEST_CASE("preflight names a port that is taken, and leaves nothing behind") {
+TEST_CASE("the check before a start names a port that is taken, and leaves nothing behind") {
   const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -367,22 +370,23 @@ TEST_CASE("preflight names a port that is taken, and leaves nothing behind") {
   node_config c;
   c.data_dir = temporary.path / "a" / "b";
   c.client_port = ntohs(address.sin_port);
-  const auto errors = preflight(c, 0);
+  const auto errors = actors::start_obstacles(c, 0);
   REQUIRE(errors.size() == 1);
   CHECK(contains(errors[0], "127.0.0.1:" + std::to_string(c.client_port) + " ('client-port') is in use"));
   CHECK(fs::is_empty(temporary.path));
 
   c.actor_address = c.client_address, c.actor_port = std::exchange(c.client_port, 0);
-  const auto other = preflight(c, 0);
+  const auto other = actors::start_obstacles(c, 0);
   REQUIRE(other.size() == 1);
   CHECK(contains(other[0], std::to_string(c.actor_port) + " ('actor-port') is in use"));
 
   ::close(fd);
-  CHECK(preflight(c, 0).empty());
+  CHECK(actors::start_obstacles(c, 0).empty());
   CHECK(fs::is_empty(temporary.path));
 }
 
-TEST_CASE("preflight refuses a directory with ZooKeeper's own data, and names the way to bring them over") {
+TEST_CASE(
+    "the check before a start refuses a directory with ZooKeeper's own data, and names the way to bring them over") {
   temporary_directory temporary;
   node_config c;
   c.client_port = 0;  // any
@@ -391,21 +395,61 @@ TEST_CASE("preflight refuses a directory with ZooKeeper's own data, and names th
   std::ofstream(c.data_dir / "version-2" / "log.100000001") << "ZKLG";
   for (const auto& directory : {c.data_dir, c.data_dir / "version-2"}) {
     c.data_dir = directory;
-    const auto errors = preflight(c, 0);
+    const auto errors = actors::start_obstacles(c, 0);
     REQUIRE(errors.size() == 1);
     CHECK(contains(errors[0], "troupe import --zookeeper=" + (temporary.path / "zookeeper").string() + " "));
   }
   std::ofstream(c.data_dir / "identity") << "a node has served from here already";
-  CHECK(preflight(c, 0).empty());
+  CHECK(actors::start_obstacles(c, 0).empty());
 }
 
-TEST_CASE("preflight names a data directory that cannot be made, and every other problem too") {
+TEST_CASE("the restart check reads staged files in the place of the installed ones") {
+  temporary_directory temporary;
+  const actors::staged_files folders{temporary.path / "staged", temporary.path / "installed"};
+  fs::create_directories(folders.staged);
+  fs::create_directories(folders.installed);
+  const auto secret = folders.installed / "secret";
+  std::ofstream(secret) << "too short";
+  std::ofstream(folders.staged / "secret") << "a secret that is long enough";
+  std::ofstream(folders.installed / "users") << "Server { a.DigestLoginModule required user_bob=\"secret\"; };";
+  const auto load = [&] {
+    node_actor_config caf;
+    const auto text =
+        "[troupe]\ndata-dir = \"data\"\nsasl-users = \"users\"\npeer-secret = \"" + secret.string() + "\"\n";
+    auto loaded = parse_configuration(text, "node.conf", folders.staged, caf);
+    loaded.config.client_port = 0;
+    return loaded;
+  };
+  CHECK(actors::check_restart(load).errors.size() == 2);
+  CHECK(actors::check_restart(load, {.staging = folders}).errors == std::vector<std::string>{});
+  auto config = load().config;
+  actors::read_from_staged_folder(config, folders);
+  CHECK(config.data_dir == folders.installed / "data");
+  CHECK_FALSE(fs::exists(config.data_dir));
+}
+
+TEST_CASE("a drop-in of the service opens places that the packaged unit closes") {
+  const actors::service_sandbox packaged;
+  CHECK(contains(packaged.objection("/home/backups", false), "ProtectHome"));
+  CHECK(contains(packaged.objection("/usr/local/data", true), "ReadWritePaths"));
+  CHECK(packaged.objection("/etc/troupe/node.pem", false).empty());
+  CHECK(packaged.objection("/homes/data", true).empty());
+  const auto edited = actors::service_sandbox::from_properties(
+      "LoadState=loaded\nProtectHome=read-only\nReadWritePaths=-/usr/local/data /srv\nBindPaths=/a:/home/b:rbind\n");
+  CHECK(edited.objection("/usr/local/data/troupe", true).empty());
+  CHECK(edited.objection("/home/b/data", true).empty());
+  CHECK(edited.objection("/home/c/node.pem", false).empty());
+  CHECK_FALSE(edited.objection("/home/c/data", true).empty());
+  CHECK(actors::service_sandbox::from_properties("ProtectHome=no\nLoadState=not-found\n").hides_homes);
+}
+
+TEST_CASE("the check before a start names a data directory that cannot be made, and every other problem too") {
   temporary_directory temporary;
   std::ofstream(temporary.path / "file") << "x";
   node_config c;
   c.client_address = "no-such-host.invalid";
   c.data_dir = temporary.path / "file" / "data";
-  const auto errors = preflight(c, 0);
+  const auto errors = actors::start_obstacles(c, 0);
   REQUIRE(errors.size() == 2);
   CHECK(contains(errors[0], "no-such-host.invalid"));
   CHECK(contains(errors[1], "cannot be created or written: Not a directory"));
@@ -413,7 +457,7 @@ TEST_CASE("preflight names a data directory that cannot be made, and every other
   c.client_address = "127.0.0.1";
   c.client_port = 0;  // any
   c.data_dir = temporary.path / "file";
-  CHECK(preflight(c, 0) ==
+  CHECK(actors::start_obstacles(c, 0) ==
         std::vector<std::string>{"the data directory " + c.data_dir.string() + " is not a directory"});
 }
 

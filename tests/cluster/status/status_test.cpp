@@ -313,7 +313,7 @@ TEST_CASE("a mirror may stop while a quorum of the other voters is in sync with 
   for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
   s.report(2).mirror = mirror_problem::not_in_sync;
   CHECK(safe_to_stop(s.view, 2).safe);
-  const auto [safe, reason, is_transient] = safe_to_stop(s.view, 1);
+  const auto [safe, reason, is_transient, cannot_return] = safe_to_stop(s.view, 1);
   CHECK_FALSE(safe);
   CHECK(reason.find("troupe migrate status") != std::string::npos);
 }
@@ -334,7 +334,7 @@ TEST_CASE("a follower of release 0.2 whose leader was not asked does not mean th
   s.view.self = 0;
   s.view.find(1)->report = node_report{.id = 1, .known_level = 4};
   s.report(1).role = node_role::follower;
-  const auto [safe, reason, is_transient] = safe_to_stop(s.view, 1);
+  const auto [safe, reason, is_transient, cannot_return] = safe_to_stop(s.view, 1);
   CHECK_FALSE(safe);
   CHECK(reason.find("--server") != std::string::npos);
 }
@@ -344,6 +344,42 @@ TEST_CASE("a node that only the viewing node cannot reach is not down") {
   *s.view.find(2) = {.id = 2};
   CHECK(s.ids().empty());
   CHECK(s.view.role_of(2) == node_role::follower);
+}
+
+TEST_CASE(
+    "a failed restart check is a finding of the node to blame, and refuses only the stop of a node that could not "
+    "return") {
+  scene s;
+  const auto set_result = [&](node_id id, restart_result result) { s.report(id).restart = restart_report{0, result}; };
+  const auto cannot_return = [&](node_id id) {
+    const auto view = decode_status(encode(ensemble_status{s.view})).view;
+    return with_restart_check(safe_to_stop(view, id), view, id).cannot_return;
+  };
+  SUBCASE("an error in its files") {
+    set_result(1, {.error = "jaas.conf: cannot be read"});
+    CHECK(s.ids() == names{"cannot-restart"});
+    CHECK(s.says("node 1 would not start again: jaas.conf: cannot be read"));
+    CHECK(s.first().remedies.at(0).command == "troupe node --check --config-file=/etc/troupe/node.conf");
+    CHECK(cannot_return(1));
+    CHECK_FALSE(cannot_return(2));
+    s.leader().learners.at(0).sync = sync_state::lagging;
+    CHECK_FALSE(cannot_return(1));
+  }
+  SUBCASE("all peers refuse a follower") {
+    set_result(1, {.refusals = {{2, "unknown ca"}, {3, "unknown ca"}}});
+    set_result(2, {.refusals = {{1, "unknown ca"}}});
+    set_result(3, {.refusals = {{1, "unknown ca"}}});
+    CHECK(s.ids() == names{"cannot-restart"});
+    CHECK(s.first().node == 1);
+    CHECK(cannot_return(1));
+    CHECK_FALSE(cannot_return(2));
+    CHECK_FALSE(cannot_return(3));
+  }
+  SUBCASE("only the leader refuses a follower") {
+    set_result(1, {.refusals = {{3, "unknown ca"}}});
+    CHECK(s.ids() == names{"cannot-restart"});
+    CHECK(cannot_return(1));
+  }
 }
 
 TEST_CASE("weights decide what is safe to stop, and a voter whose reports have stopped does not count") {

@@ -231,6 +231,26 @@ TEST_CASE_FIXTURE(three_machines, "a node is safe to stop only if the other vote
   }
 }
 
+TEST_CASE_FIXTURE(three_machines, "only a restart check that began after the question refuses a stop") {
+  auto first = healthy(2);
+  first.find(1)->report->restart = status::restart_report{.last = status::restart_result{.error = "a missing file"}};
+  const auto ask = [&](bool checks_again, bool checks_restart) {
+    auto later = first;
+    const auto survey_after = [&](int pause_ms) {
+      for (auto& node : later.nodes) node.report->uptime_ms += pause_ms;
+      auto& report = *later.find(1)->report;
+      if (checks_again) report.restart->last->began_ms = report.uptime_ms;
+      return later;
+    };
+    return confirm_safe_to_stop(first, 1, survey_after, checks_restart);
+  };
+  CHECK(ask(true, true).cannot_return);
+  CHECK(ask(true, false).safe);
+  const auto timed_out = ask(false, true);
+  CHECK(timed_out.safe);
+  CHECK(timed_out.reason.ends_with("its restart check has not ended in time"));
+}
+
 }  // namespace
 
 }  // namespace troupe::operations

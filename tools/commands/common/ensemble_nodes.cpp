@@ -84,7 +84,9 @@ operations::named_node describe_node(const node_config& config, const word_port&
           .start_progress = persistence::read_start_progress(config.data_dir),
           .is_migrating = awaits_migrated_voters(config),
           .disk = full_disk_of_stopped_node(config),
-          .read_local_status = [data_dir = config.data_dir] { return local_status_of(data_dir); }};
+          .read_local_status = [data_dir = config.data_dir] { return local_status_of(data_dir); },
+          .request_local_check = [lock = config.data_dir /
+                                         "lock"] { actors::request_local_restart_check(read_pid(lock)); }};
 }
 
 status::deployment deployment_of(const ensemble_node& node) {
@@ -106,7 +108,7 @@ status::deployment deployment_of(const node_source& source, const node_config& c
           .container = container_node_source().has_file_of(source) ? actors::container_id() : ""};
 }
 
-operations::surveyed_ensemble survey_directory(const ensemble_options& options) {
+operations::surveyed_ensemble survey_directory(const ensemble_options& options, bool wants_restart_checks) {
   const auto nodes = read_ensemble(std::filesystem::absolute(options.directory).lexically_normal());
   std::vector<word_port> ports;
   std::vector<operations::named_node> described;
@@ -118,10 +120,10 @@ operations::surveyed_ensemble survey_directory(const ensemble_options& options) 
   }
   network_access access(ports);
   const auto& first = nodes.front().config;
-  return operations::survey({described, first.ensemble, first.membership()}, access);
+  return operations::survey({described, first.ensemble, first.membership(), wants_restart_checks}, access);
 }
 
-operations::surveyed_ensemble survey_configured_node(const ensemble_options& options) {
+operations::surveyed_ensemble survey_configured_node(const ensemble_options& options, bool wants_restart_checks) {
   const auto config = with_known_addresses(config_of(options.node));
   auto members = config.membership();
   try {
@@ -134,7 +136,7 @@ operations::surveyed_ensemble survey_configured_node(const ensemble_options& opt
   auto node = describe_node(config, port, options);
   node.deployed = deployment_of(options.node, config);
   network_access access({port});
-  return operations::survey({{node}, config.ensemble, members}, access);
+  return operations::survey({{node}, config.ensemble, members, wants_restart_checks}, access);
 }
 
 std::vector<http_port> named_http_ports(const ensemble_options& options) {
@@ -159,12 +161,13 @@ ensemble_options or_local_node(ensemble_options options) {
   return options;
 }
 
-operations::surveyed_ensemble survey_ensemble(const ensemble_options& given) {
+operations::surveyed_ensemble survey_ensemble(const ensemble_options& given, bool wants_restart_checks) {
   const auto options = or_local_node(given);
   if (options.servers.empty())
-    return options.directory.empty() ? survey_configured_node(options) : survey_directory(options);
+    return options.directory.empty() ? survey_configured_node(options, wants_restart_checks)
+                                     : survey_directory(options, wants_restart_checks);
   network_access access({word_port{{}, options.tls_of_servers()}});
-  operations::named_ensemble named;
+  operations::named_ensemble named{.wants_restart_checks = wants_restart_checks};
   for (const auto& port : parse_servers(options.servers)) named.nodes.push_back({.port = port});
   return operations::survey(named, access);
 }

@@ -10,7 +10,7 @@ namespace troupe::tools {
 /// The node of this machine, or else the default client port of this machine. Only for commands that change nothing.
 ensemble_options or_local_node(ensemble_options);
 
-operations::surveyed_ensemble survey_ensemble(const ensemble_options&);
+operations::surveyed_ensemble survey_ensemble(const ensemble_options&, bool wants_restart_checks = false);
 
 /// --node=HOST:PORT, for the commands that ask HTTP ports.
 void add_http_port_option(CLI::App&, std::vector<std::string>& addresses);

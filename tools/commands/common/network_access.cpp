@@ -187,6 +187,11 @@ std::optional<std::string> network_access::get_status(const http_port& port) {
   return answer["encoded"].get<std::string>();
 }
 
+void network_access::request_restart_check(const http_port& port) {
+  nlohmann::json ignored;
+  get_json(port, "/status?encoded&restart-check", {}, "encoded", ignored);
+}
+
 bool network_access::is_same_directory(const std::string& one, const std::string& other) {
   std::error_code failed;
   return std::filesystem::equivalent(one, other, failed);

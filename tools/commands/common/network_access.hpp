@@ -37,6 +37,7 @@ class network_access final : public operations::node_access {
   std::string problem_of(const endpoint&) override;
   bool accepts_connections(const endpoint&) override;
   std::optional<std::string> get_status(const http_port&) override;
+  void request_restart_check(const http_port&) override;
   bool is_same_directory(const std::string&, const std::string&) override;
   std::int64_t now_ms() override;
 

@@ -91,21 +91,6 @@ std::vector<std::string> java_definitions_of(pid_t process) {
   return definitions;
 }
 
-/// Beside a zoo.cfg, keys such as `backup` are flags of the service or the container. A command that names its file means them too.
-node_source with_service_settings(node_source source) {
-  auto service = container_node_source();
-  if (!service.has_file_of(source)) service = local_node_source();
-  if (source.is_recorded || !service.has_file_of(source)) return source;
-  auto inherited = service.settings;
-  std::erase_if(inherited, [&](const std::string& setting) {
-    const auto key = setting.substr(0, setting.find('=') + 1);
-    return std::ranges::any_of(source.settings, [&](const std::string& own) { return own.starts_with(key); });
-  });
-  source.settings.insert(source.settings.begin(), inherited.begin(), inherited.end());
-  source.definitions.insert(source.definitions.begin(), service.definitions.begin(), service.definitions.end());
-  return source;
-}
-
 /// Nodes that share one file get their id by --set. A command beside such a node means that node, and not the default id.
 node_id id_of_running_node(const node_config& config) {
   const auto is_other = [&](node_id id) {
@@ -197,6 +182,20 @@ void add_node_source_options(CLI::App& command, node_source& to, const std::stri
 zoo_cfg_result load_node_source(const node_source& source, node_actor_config& caf) {
   if (!source.zoo_cfg.empty()) return load_zoo_cfg(source.zoo_cfg, caf, source.settings, source.definitions);
   return {load_configuration(source.config_file, caf, source.settings), {}};
+}
+
+node_source with_service_settings(node_source source) {
+  auto service = container_node_source();
+  if (!service.has_file_of(source)) service = local_node_source();
+  if (source.is_recorded || !service.has_file_of(source)) return source;
+  auto inherited = service.settings;
+  std::erase_if(inherited, [&](const std::string& setting) {
+    const auto key = setting.substr(0, setting.find('=') + 1);
+    return std::ranges::any_of(source.settings, [&](const std::string& own) { return own.starts_with(key); });
+  });
+  source.settings.insert(source.settings.begin(), inherited.begin(), inherited.end());
+  source.definitions.insert(source.definitions.begin(), service.definitions.begin(), service.definitions.end());
+  return source;
 }
 
 node_config config_of(const node_source& source) {

@@ -37,6 +37,9 @@ node_source container_node_source();
 /// The configuration of this container's node, or of this machine's service. Empty if there is none that this user can read.
 node_source local_node_source();
 
+/// Beside a zoo.cfg, keys such as `backup` are flags of the service or the container. A command that names its file means them too.
+node_source with_service_settings(node_source);
+
 /// For commands that talk to a node. Throws usage_error.
 node_config config_of(const node_source&);
 

@@ -7,8 +7,9 @@
 #include <memory>
 
 #include "actors/config/copied_zoo_cfg.hpp"
-#include "actors/config/preflight.hpp"
 #include "actors/config/service_paths.hpp"
+#include "actors/node/check/own_certificate.hpp"
+#include "actors/node/check/own_files.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/wording.hpp"
@@ -130,10 +131,10 @@ void way_in_run::plan_node() {
     for (const auto& remark : zookeeper.remarks) complain(remark);
     own_config_ = std::move(zookeeper.loaded.config);
     plan_own_placement();
-    if (const auto obstacles = unusable_files(config()); !obstacles.empty())
+    if (const auto obstacles = actors::unusable_files(config()); !obstacles.empty())
       throw usage_error("the node could not start:\n" + joined(obstacles, "\n"));
   }
-  if (const auto mismatch = peer_certificate_mismatch(config()); !mismatch.empty())
+  if (const auto mismatch = actors::peer_certificate_mismatch(config()); !mismatch.empty())
     throw usage_error(
         "the other nodes would refuse this one: " + mismatch +
         ". Unlike ZooKeeper, a node does not look up the name of an address. On all machines, write the "

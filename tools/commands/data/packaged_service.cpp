@@ -18,8 +18,9 @@
 #include "actors/config/copied_zoo_cfg.hpp"
 #include "actors/config/credentials.hpp"
 #include "actors/config/key.hpp"
-#include "actors/config/preflight.hpp"
 #include "actors/config/service_paths.hpp"
+#include "actors/node/check/own_files.hpp"
+#include "actors/node/check/service_user.hpp"
 #include "base/text.hpp"
 #include "persistence/store/file_io.hpp"
 #include "tools/commands/commands.hpp"
@@ -29,31 +30,6 @@ namespace troupe::tools {
 namespace {
 
 constexpr auto service_user = "troupe";
-
-/// While this lives, the process has the user, the groups and the working directory of the service.
-class service_identity {
- public:
-  service_identity(uid_t user, gid_t group)
-      : groups_(static_cast<std::size_t>(::getgroups(0, nullptr))), directory_(::open(".", O_PATH | O_CLOEXEC)) {
-    // The saved user id stays root's, which allows the way back.
-    if (::getgroups(static_cast<int>(groups_.size()), groups_.data()) < 0 || ::chdir("/") != 0 ||
-        ::initgroups(service_user, group) != 0 || ::setresgid(group, group, group_) != 0 ||
-        ::setresuid(user, user, 0) != 0)
-      throw std::system_error(errno, std::generic_category(), "cannot act as the user troupe");
-  }
-  ~service_identity() {
-    if (::setresuid(0, 0, 0) != 0 || ::setresgid(group_, group_, group_) != 0 ||
-        ::setgroups(groups_.size(), groups_.data()) != 0 || ::fchdir(directory_.get()) != 0)
-      std::abort();
-  }
-  service_identity(const service_identity&) = delete;
-  service_identity& operator=(const service_identity&) = delete;
-
- private:
-  gid_t group_ = ::getegid();
-  std::vector<gid_t> groups_;
-  unique_fd directory_;
-};
 
 /// A private directory for the copies that the checks read.
 struct trial_directory {
@@ -126,7 +102,7 @@ void packaged_service::copy(const std::filesystem::path& file) {
 /// Other files stay where they are, because a job may renew them there.
 void packaged_service::copy_if_needed(const std::filesystem::path& file, const zookeeper_folders& folders) {
   const auto is_readable = [&] {
-    const service_identity acting(user_, group_);
+    const actors::acting_as acting({service_user, user_, group_});
     return ::access(file.c_str(), R_OK) == 0;
   };
   if (!folders.containing(file).empty() || is_hidden_by_unit(file) || !is_readable()) copy(file);
@@ -181,12 +157,12 @@ void packaged_service::write_copies(const std::filesystem::path& directory) cons
 
 std::vector<std::string> packaged_service::obstacles() const {
   // These messages name the original files.
-  if (auto unusable = unusable_files(config_); !unusable.empty()) return unusable;
-  const service_identity acting(user_, group_);
+  if (auto unusable = actors::unusable_files(config_); !unusable.empty()) return unusable;
+  const actors::acting_as acting({service_user, user_, group_});
   const trial_directory trial;
   write_copies(trial.path);
   const auto loaded = load_draft(with_copies_in(trial.path));
-  auto found = loaded.errors.empty() ? unusable_files(loaded.config) : loaded.errors;
+  auto found = loaded.errors.empty() ? actors::unusable_files(loaded.config) : loaded.errors;
   for (const auto& keytab : keytabs_of(loaded.config))
     if (copies_.contains(keytab))
       found.push_back(keytab.string() +

@@ -33,6 +33,7 @@ struct status_options {
   bool watch = false;
   bool strict = false;
   bool wait = false;
+  bool skips_restart_check = false;
   std::optional<int> node_to_stop;
 };
 
@@ -72,16 +73,23 @@ int print_status(const status_options& options) try {
   throw;
 }
 
-bool print_stop_verdict(const status_options& options, const status::ensemble_view& view, int id) {
+status::stop_verdict print_stop_verdict(const status_options& options, const status::ensemble_view& view, int id) {
   if (view.find(static_cast<node_id>(id)) == nullptr)
     throw usage_error("--safe-to-stop: the ensemble has no node " + std::to_string(id) + "; its members are " +
                       zab::ids_text(view.members));
-  const auto verdict = operations::confirm_safe_to_stop(view, static_cast<node_id>(id), [&](int pause_ms) {
+  const bool checks_restart = !options.skips_restart_check;
+  const auto survey_after = [&](int pause_ms) {
     std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
-    return survey_ensemble(options.ensemble).now.view;
-  });
-  std::cout << "node " << id << (verdict.safe ? " is" : " is not") << " safe to stop: " << verdict.reason << std::endl;
-  return verdict.safe;
+    return survey_ensemble(options.ensemble, checks_restart).now.view;
+  };
+  auto verdict = operations::confirm_safe_to_stop(view, static_cast<node_id>(id), survey_after, checks_restart);
+  std::cout << "node " << id << (verdict.safe ? " is" : " is not") << " safe to stop: " << printable(verdict.reason)
+            << std::endl;
+  if (verdict.cannot_return)
+    complain(
+        "correct the files, and repeat this command; `troupe node --check` on the node's machine lists all errors. "
+        "To stop the node all the same, add --skip-restart-check");
+  return verdict;
 }
 
 /// False if the name server fails, because the name may still exist.
@@ -96,8 +104,9 @@ int check_safe_to_stop(const status_options& options, int id) {
   operations::stop_delay delay(steady_clock_ms());
   while (true) {
     const auto view = survey_ensemble(options.ensemble).now.view;
-    if (print_stop_verdict(options, view, id)) return std::cout ? 0 : 1;
-    if (!options.wait ||
+    const auto verdict = print_stop_verdict(options, view, id);
+    if (verdict.safe) return std::cout ? 0 : 1;
+    if (!options.wait || verdict.cannot_return ||
         !delay.keeps_waiting(view.members, static_cast<node_id>(id), status::quorum_serves(view), steady_clock_ms()))
       return 1;
     // An uninstall from Kubernetes deletes the names. A caller with --server may be outside, and never know them.
@@ -150,7 +159,8 @@ run_command add_status(CLI::App& app) {
           ->excludes(watch);
   command
       ->add_option("--safe-to-stop", options->node_to_stop,
-                   "exit code 0 only if a quorum stays in sync without this node")
+                   "exit code 0 only if a quorum stays in sync without this node, and the node could\n"
+                   "start and rejoin with the files that are on its disk now")
       ->type_name("ID")
       ->check(CLI::Range(1, 255).description(""))
       ->excludes(json)
@@ -160,6 +170,10 @@ run_command add_status(CLI::App& app) {
       ->add_flag("--wait", options->wait,
                  "with --safe-to-stop: waits until the node is safe to stop, unless the ensemble is down\n"
                  "or has too few voters for that")
+      ->needs("--safe-to-stop");
+  command
+      ->add_flag("--skip-restart-check", options->skips_restart_check,
+                 "with --safe-to-stop: does not check whether the node could come back")
       ->needs("--safe-to-stop");
   return [options] {
     if (options->node_to_stop) return check_safe_to_stop(*options, *options->node_to_stop);

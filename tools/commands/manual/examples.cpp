@@ -27,6 +27,7 @@ constexpr auto help_examples = std::to_array<help_example>({
     {"Stop all nodes, and keep their data", "troupe down --dir=ensemble"},
     {"Stop only node 2", "troupe down --dir=ensemble --node=2"},
     {"Run a node", "troupe node --config-file=/etc/troupe/node.conf"},
+    {"Check that this machine's node would start and rejoin", "troupe node --check"},
     {"Print every configuration key with its default", "troupe node --print-config"},
     {"Issue certificates for three nodes and the client app", "troupe certs --dir=certs zoo1 zoo2 zoo3 app"},
     {"List the members", "troupe member list --config-file=/etc/troupe/node.conf"},

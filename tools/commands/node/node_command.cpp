@@ -28,13 +28,15 @@
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/config/memory_limit.hpp"
-#include "actors/config/preflight.hpp"
 #include "actors/config/processors.hpp"
 #include "actors/config/service_paths.hpp"
 #include "actors/extension/crash_trap.hpp"
 #include "actors/extension/quarantine.hpp"
 #include "actors/http/server.hpp"
 #include "actors/kerberos/environment.hpp"
+#include "actors/node/check/own_certificate.hpp"
+#include "actors/node/check/own_files.hpp"
+#include "actors/node/check/own_ports.hpp"
 #include "actors/node/service_manager.hpp"
 #include "base/bundle.hpp"
 #include "base/thread_limit.hpp"
@@ -45,6 +47,7 @@
 #include "tools/commands/node/crash_message.hpp"
 #include "tools/commands/node/journal_priority.hpp"
 #include "tools/commands/node/log_sink.hpp"
+#include "tools/commands/node/node_check.hpp"
 #include "tools/commands/node/patient_write.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -54,6 +57,7 @@ namespace {
 struct node_options {
   node_source source;
   bool print_config = false;
+  node_check_options check;
   bool is_new = false;  ///< it has never belonged to an ensemble, nor have the others
 };
 
@@ -136,7 +140,7 @@ void fit_threads(node_config& config, node_actor_config& of_caf) {
 /// The names that this node listens at may not be known yet, while a machine or a pod starts.
 void wait_for_own_names(const node_config& config) {
   std::vector<std::string> said;
-  for (auto missing = unresolved_names(config); !missing.empty(); missing = unresolved_names(config)) {
+  for (auto missing = actors::unresolved_names(config); !missing.empty(); missing = actors::unresolved_names(config)) {
     if (missing != said) {
       for (const auto& one : missing)
         log_directly(config, spdlog::level::warn, one + "; waiting until the name resolves");
@@ -212,6 +216,7 @@ void start_as_recorded(const node_options& options) {
   for (const auto& definition : source.definitions) words.push_back("--property=" + definition);
   if (options.is_new) words.emplace_back("--new");
   if (options.print_config) words.emplace_back("--print-config");
+  for (auto& word : options.check.arguments()) words.push_back(std::move(word));
   replace_process(own_program(), std::move(words));
 }
 
@@ -275,6 +280,7 @@ int node_command(const node_options& options) {
     start_as_recorded(options);
     return 1;
   }
+  if (options.check.is_wanted) return check_node(options.source, options.check);
   node_actor_config caf;
   configuration_result loaded;
   if (!options.source.empty()) {
@@ -300,12 +306,10 @@ int node_command(const node_options& options) {
   wait_for_predecessor(loaded.config);
   const auto starting = with_start_addresses(loaded.config);
   wait_for_own_names(starting);
-  const auto obstacles = preflight(starting);
+  const auto obstacles = actors::start_obstacles(starting);
   for (const auto& e : obstacles) log_directly(starting, spdlog::level::err, e);
   if (!obstacles.empty()) return 2;
-  if (const auto mismatch = peer_certificate_mismatch(starting); !mismatch.empty())
-    log_directly(starting, spdlog::level::warn,
-                 "the other nodes may refuse this one: " + mismatch + " (peer-tls-verify-names)");
+  for (const auto& warning : actors::predicted_refusals(starting)) log_directly(starting, spdlog::level::warn, warning);
   const auto& directory = loaded.config.data_dir;
   if (options.is_new &&
       !persistence::read_directory(directory).has_identity) {  // with data it is not, whatever the flag says
@@ -329,7 +333,7 @@ run_command add_node(CLI::App& app) {
                           "configuration file of the node: an INI file with a group [troupe]");
   command->add_flag("--print-config", options->print_config,
                     "prints every key with its effective value (without a file: the defaults), and exits");
-
+  options->check.add_to(*command);
   command->add_flag("--new", options->is_new,
                     "bootstraps a new ensemble once a majority of its nodes is started with this flag. Without\n"
                     "the flag, the first start needs all voters, because an empty node may have lost its data");

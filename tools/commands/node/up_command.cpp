@@ -14,6 +14,7 @@
 #include <system_error>
 #include <thread>
 
+#include "actors/node/check/own_files.hpp"
 #include "actors/operations/status/node_words.hpp"
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
@@ -74,7 +75,7 @@ void check_agreement(const up_options& options, const ensemble& nodes) {
 std::string obstacles_of(const ensemble& nodes, std::int64_t patience_ms) {
   std::string result;
   for (const auto& n : nodes) {
-    for (const auto& e : preflight(n.config, patience_ms)) append_item(result, "\n", n.name() + ": " + e);
+    for (const auto& e : actors::start_obstacles(n.config, patience_ms)) append_item(result, "\n", n.name() + ": " + e);
   }
   return result;
 }

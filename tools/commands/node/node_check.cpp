@@ -1,0 +1,132 @@
+#include "tools/commands/node/node_check.hpp"
+
+#include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <iostream>
+
+#include "actors/config/service_paths.hpp"
+#include "actors/kerberos/environment.hpp"
+#include "actors/node/check/restart_check.hpp"
+#include "actors/node/start_record.hpp"
+#include "base/printable.hpp"
+#include "cluster/status/wording.hpp"
+#include "tools/commands/commands.hpp"
+
+namespace troupe::tools {
+
+namespace {
+
+constexpr auto packaged_user = "troupe";
+
+/// A node that was started in the foreground may use the file of the service too.
+bool is_run_by_service(const node_source& source, const node_config& config) {
+  std::error_code ignored;
+  return std::filesystem::exists("/run/systemd/system", ignored) && actors::find_user(packaged_user) &&
+         local_node_source().has_file_of(source) &&
+         !std::filesystem::exists(actors::start_record_file(config.data_dir), ignored);
+}
+
+/// Nothing: the check runs as the caller.
+std::optional<actors::service_user> user_of_node(const node_check_options& options, bool is_service,
+                                                 const node_config& config) {
+  if (!options.user.empty()) {
+    const auto named = actors::find_user(options.user);
+    if (!named) throw usage_error("--user=" + options.user + ": this machine has no such user");
+    if (named->id != ::geteuid() && ::geteuid() != 0) throw usage_error("--user needs root; run the command with sudo");
+    return named;
+  }
+  if (::geteuid() != 0) return std::nullopt;
+  if (is_service) return actors::find_user(packaged_user);
+  // The node has created its lock file, whereas the directory may be a volume that belongs to root.
+  struct stat lock {};
+  if (::stat((config.data_dir / "lock").c_str(), &lock) != 0) return std::nullopt;
+  return actors::find_user(std::to_string(lock.st_uid)).value_or(actors::service_user{"", lock.st_uid, lock.st_gid});
+}
+
+void print_check_problems(const actors::check_result& result) {
+  for (const auto& error : result.errors) complain(error);
+  for (const auto& error : result.repository_errors) complain(error);
+  for (const auto& [peer, reason] : result.refusals)
+    complain("the connection with " + status::node_text(peer) + " would be refused: " + reason);
+  for (const auto& warning : result.certificate_warnings) complain("warning: " + warning);
+}
+
+std::string check_verdict(const actors::check_result& result) {
+  if (!result.errors.empty()) return "the node would not start with these files";
+  if (result.is_locked_out) return "the node would start, but could not rejoin";
+  if (!result.refusals.empty()) return "the node would start, but could not connect to all peers";
+  if (!result.repository_errors.empty()) return "the node would start, but could take no backups";
+  if (result.accepting_peers.empty()) return "the node would start";
+  return "the node would start, and is accepted by " + status::nodes_text(result.accepting_peers);
+}
+
+}  // namespace
+
+void node_check_options::add_to(CLI::App& node_command) {
+  auto* check = node_command
+                    .add_flag("--check", is_wanted,
+                              "checks that the node would start and rejoin with the files on its disk, and exits.\n"
+                              "It changes nothing, and the node may be running. Without a file: this machine's node")
+                    ->excludes("--print-config");
+  node_command.add_flag("--no-peers", skips_peers, "with --check: does not connect to the peers")->needs(check);
+  node_command
+      .add_flag("--as-service", is_for_service,
+                "with --check: applies the user and the limits of the systemd service, as for its own file")
+      ->needs(check);
+  node_command
+      .add_option("--user", user,
+                  "with --check, for root: the user that runs the node. The default is the user of the\n"
+                  "service, or else the user that last ran the node")
+      ->type_name("NAME")
+      ->needs(check);
+}
+
+std::vector<std::string> node_check_options::arguments() const {
+  std::vector<std::string> words;
+  if (is_wanted) words.emplace_back("--check");
+  if (skips_peers) words.emplace_back("--no-peers");
+  if (is_for_service) words.emplace_back("--as-service");
+  if (!user.empty()) words.push_back("--user=" + user);
+  return words;
+}
+
+int check_node(node_source source, const node_check_options& options) {
+  if (source.empty()) {
+    const auto local = local_node_source();
+    source.config_file = local.config_file;
+    source.zoo_cfg = local.zoo_cfg;
+  }
+  if (source.empty())
+    throw usage_error(std::string("--check: this user cannot read ") + service_paths::node_conf +
+                      "; run the command with sudo, or name a file with --config-file=FILE");
+  source = with_service_settings(std::move(source));
+  node_actor_config caf;
+  const auto first = load_node_source(source, caf);
+  for (const auto& remark : first.remarks) complain(remark);
+  const auto& config = first.loaded.config;
+  kerberos::use_configuration(config.kerberos_config);
+  spdlog::set_level(spdlog::level::off);  // The code of the start logs its progress.
+
+  const bool is_service = options.is_for_service || is_run_by_service(source, config);
+  actors::check_options how{.asks_peers = !options.skips_peers, .loads_plugins = true};
+  if (is_service) how.sandbox = actors::service_sandbox::of_this_machine();
+  // Plug-ins are the code of the node's user, so no way back to root may remain.
+  if (const auto user = user_of_node(options, is_service, config); user && user->id != ::geteuid())
+    actors::become(*user);
+  const auto load = [&] {
+    node_actor_config unused;
+    return load_node_source(source, unused).loaded;
+  };
+  const auto result = actors::check_restart(load, how);
+
+  print_check_problems(result);
+  for (const auto& [peer, reason] : result.unchecked)
+    std::cout << status::node_text(peer) << " is unchecked: " << printable(reason) << "\n";
+  std::cout << printable(source.file().string()) << ": " << check_verdict(result) << std::endl;
+  if (!result.errors.empty()) return 2;
+  return result.passes() && std::cout ? 0 : 1;
+}
+
+}  // namespace troupe::tools
