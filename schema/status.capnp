@@ -181,6 +181,17 @@ struct NodeReport {
   warnedCertificateExpiresS @72 :Int64;
   lowDisk @73 :DiskUsage;  # absent: the disk has room, or was not measured
   diskStopsServing @74 :Bool;
+  tls @76 :TlsReport;
+}
+
+struct TlsReport {
+  neededCa @0 :Text;
+  otherCa @1 :Text;
+  otherCaExpiresS @2 :Int64;
+  otherCaWasUsed @3 :Bool;
+  crlFile @4 :Text;
+  crlNextUpdateS @5 :Int64;
+  expiringClients @6 :UInt64;
 }
 
 struct StatusMember {

@@ -15,6 +15,7 @@
 #include "actors/admin/mirror_stats.hpp"
 #include "actors/admin/recent_events.hpp"
 #include "actors/admin/status_board.hpp"
+#include "actors/admin/tls_board.hpp"
 #include "base/recent_maximum.hpp"
 #include "base/relaxed.hpp"
 
@@ -64,6 +65,7 @@ struct node_stats : commit_stats,
   relaxed<std::int64_t> certificate_ends_s;   ///< the first of this node's, in seconds since 1970; 0: it has none
   relaxed<std::int64_t> certificate_warning_from_s;    ///< when the first warning about an expiry begins
   relaxed<std::int64_t> warned_certificate_expires_s;  ///< the expiry that this warning is about
+  tls_board tls;
   // ---- actors outside the core
   backup_stats backups;
   mirror_stats mirror;

@@ -80,6 +80,7 @@ void add_reported_values(status_value& to, const status::node_entry& node) {
   add("peer_connections", links_value(report));
   add("extensions", extensions_value(report));
   add("certificate_expires_ms", null_if_zero(report.certificate_expires_s * 1000));
+  add("client_certificates_expiring", report.tls.expiring_clients);
 }
 
 status_value node_value(const status::ensemble_view& view, const status::node_entry& node) {

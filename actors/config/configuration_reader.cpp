@@ -126,7 +126,8 @@ class reader {
     keys::make_paths_absolute(keys::node_keys(), c, directory);
     c.link_tls.of_clients = tls::demand::need;  // peers always present certificates
     c.mirror_tls.of_clients = tls::demand::need;
-    c.metrics_tls.key = c.metrics_tls.certificate;
+    for (auto* port : {&c.link_tls, &c.http_identity, &c.metrics_tls, &c.mirror_tls})
+      port->revocation_lists = c.tls.revocation_lists;
     c.metrics_tls.of_clients = c.metrics_tls.authorities.empty() ? tls::demand::none : tls::demand::need;
     c.directory = std::filesystem::absolute(directory).lexically_normal();
   }

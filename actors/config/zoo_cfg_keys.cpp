@@ -80,6 +80,8 @@ constexpr key_row all_rows[] = {
      "`tls-certificate`, `tls-key-password`, `tls-key-password-file`"},
     {"ssl.trustStore.location ssl.trustStore.password ssl.trustStore.passwordPath", file_or_flag, honoured,
      "`tls-ca`, `tls-ca-password`, `tls-ca-password-file`"},
+    {"ssl.server.trustStore.location ssl.server.trustStore.password ssl.server.trustStore.passwordPath", file_or_flag,
+     honoured, "the same, in place of `ssl.trustStore.*`"},
     {"ssl.clientAuth", file_or_flag, honoured, "`tls-client-certificates`; the default is `need`"},
     {"ssl.protocol ssl.enabledProtocols ssl.ciphersuites", file_or_flag, honoured, "`tls-protocols`, `tls-ciphers`"},
     {"sslQuorum", file_or_flag, honoured, "[TLS between nodes](security.md#peer-connections)"},
@@ -94,7 +96,7 @@ constexpr key_row all_rows[] = {
 
     // ---- refused
     {"ssl.crl ssl.ocsp ssl.quorum.crl ssl.quorum.ocsp", file_or_flag, refused,
-     "Troupe does not check whether a certificate was revoked; remove the key to run without that check"},
+     "Troupe does not check online whether a certificate was revoked; remove the key, and name a file of revocation lists with `--set=tls-crl=FILE`"},
     {"ssl.clientHostnameVerification", file_or_flag, refused,
      "Troupe does not compare a client's certificate with its address; remove the key to run without that check"},
     {"ssl.context.supplier.class ssl.quorum.context.supplier.class", file_or_flag, refused,
@@ -109,10 +111,12 @@ constexpr key_row all_rows[] = {
     {"oraclePath", file, refused, "Troupe has no quorum oracle; add a third voter, and remove the key", ""},
 
     // ---- without effect, and not reported
-    {"ssl.keyStore.type ssl.trustStore.type ssl.quorum.keyStore.type ssl.quorum.trustStore.type", file_or_flag, implied,
+    {"ssl.keyStore.type ssl.trustStore.type ssl.quorum.keyStore.type ssl.quorum.trustStore.type "
+     "ssl.server.trustStore.type ssl.quorum.server.trustStore.type ssl.quorum.client.keyStore.type", file_or_flag, implied,
      "the format of a key store is detected from its content"},
     {"client.certReload sslQuorumReloadCertFiles", file_or_flag, implied, "certificates are always reloaded when they change"},
-    {"ssl.hostnameVerification", file_or_flag, implied, "only clients use it"},
+    {"ssl.hostnameVerification ssl.client.keyStore.location ssl.client.keyStore.password ssl.client.keyStore.passwordPath "
+     "ssl.client.keyStore.type", file_or_flag, implied, "only clients use it"},
     {"quorum.auth.learnerRequireSasl quorum.auth.learner.saslLoginContext quorum.auth.kerberos.servicePrincipal "
      "kerberos.canonicalizeHostNames quorum.cnxn.threads.size", file_or_flag, implied,
      "both ends of a peer connection prove the same `peer-secret`"},
@@ -174,6 +178,11 @@ constexpr key_row all_rows[] = {
      "TLS handshakes run on a separate thread, with their own limits on number and time"},
     {"ssl.quorum.clientAuth ssl.quorum.clientHostnameVerification", file_or_flag, no_effect,
      "both ends of a peer connection always present a certificate, and both follow `ssl.quorum.hostnameVerification`"},
+    {"ssl.quorum.client.keyStore.location ssl.quorum.client.keyStore.password ssl.quorum.client.keyStore.passwordPath "
+     "ssl.quorum.server.trustStore.location ssl.quorum.server.trustStore.password ssl.quorum.server.trustStore.passwordPath",
+     file_or_flag, no_effect,
+     "a node that dials also presents `ssl.quorum.keyStore`, whose certificate needs no clientAuth, and its peers check it "
+     "against `ssl.quorum.trustStore` and its host name"},
     {"fips-mode", file_or_flag, no_effect, "OpenSSL's configuration decides which algorithms are allowed"},
     {"audit.impl.class", file_or_flag, no_effect, "the audit log goes to the server log, or to the file in `audit`"},
     {"admin.snapshot.enabled admin.restore.enabled admin.rateLimiterIntervalInMS IPAuthenticationProvider.usexforwardedfor",

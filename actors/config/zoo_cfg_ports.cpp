@@ -13,7 +13,7 @@ constexpr std::int64_t default_admin_port = 8080;
 constexpr std::int64_t default_metrics_port = 7000;
 constexpr std::int64_t no_metrics_port = -1;
 
-// In the next three, `theirs` is "ssl." or "ssl.quorum.", and `ours` is "tls-", "peer-tls-" or "http-".
+// In the next three, `theirs` is a prefix such as "ssl." or "ssl.quorum.", and `ours` is "tls-", "peer-tls-" or "http-".
 
 /// False if no key store is named.
 bool translate_key_store(translation& to, const std::string& theirs, const std::string& ours) {
@@ -82,7 +82,11 @@ void translate_client_tls(translation& to, const ensemble_facts& self) {
   }
   const auto demand = lower_case(to.text("ssl.clientAuth", "need"));
   to.set_text("tls-client-certificates", demand, "ssl.clientAuth");
-  if (!translate_trust_store(to, "ssl.", "tls-") && demand != "none")
+  const bool has_server_store = !to.text("ssl.server.trustStore.location").empty();
+  // Beside the server's own store, ssl.trustStore is only for ZooKeeper's clients, and its password must not be used.
+  const std::string unused_store = has_server_store ? "ssl." : "ssl.server.";
+  for (const auto* part : {"location", "password", "passwordPath"}) to.find(unused_store + "trustStore." + part);
+  if (!translate_trust_store(to, has_server_store ? "ssl.server." : "ssl.", "tls-") && demand != "none")
     to.refuse(asked_by,
               "ssl.trustStore.location is missing: name the store with the CA of the clients' certificates, or set "
               "ssl.clientAuth=none");
@@ -100,6 +104,11 @@ void translate_peer_tls(translation& to) {
     to.refuse(asked_by, "ssl.quorum.trustStore.location is missing: name the store with the CA of the nodes");
   if (shares_port) to.set_flag("peer-tls-required", false, "portUnification");
   to.copy_flag("ssl.quorum.hostnameVerification", "peer-tls-verify-names");
+  if (!to.peek("ssl.quorum.server.trustStore.location").empty() && !to.is_true("ssl.quorum.hostnameVerification", true))
+    to.refuse(
+        *to.find("ssl.quorum.hostnameVerification"),
+        "Troupe checks all peers against ssl.quorum.trustStore, and not against ssl.quorum.server.trustStore, so "
+        "any certificate of that store would pass as a node's: remove this key, or ssl.quorum.server.trustStore.*");
   translate_negotiation(to, "ssl.quorum.", "peer-tls-");
 }
 

@@ -9,6 +9,8 @@
 #include <cstring>
 #include <utility>
 
+#include "actors/io/descriptor_limits.hpp"
+
 namespace troupe::gateway {
 
 namespace {
@@ -53,7 +55,10 @@ void acceptor::accept_pending() {
   for (int i = 0; i < accepts_per_turn; ++i) {
     sockaddr_storage from{};
     if (auto fd = listener_.accept(from)) {
-      on_accept_(std::move(fd), io::name_of(from));
+      if (io::may_keep_descriptor(io::descriptor_user::clients, fd.get()))
+        on_accept_(std::move(fd), io::name_of(from));
+      else
+        record_refusal(io::no_free_descriptor);
       continue;
     }
     if (errno == EINTR || errno == ECONNABORTED) continue;
@@ -81,10 +86,13 @@ void acceptor::refuse_for_lack_of_descriptors() {
   const bool refused = static_cast<bool>(listener_.accept(from));  // closed at once, to make room for the reserve
   if (!refused && errno != EAGAIN) pause_until_tick();             // another thread took the reserve's descriptor
   reserve_.reset(open_reserve());
-  if (!refused) return;
+  if (refused) record_refusal(std::strerror(error));
+}
+
+void acceptor::record_refusal(const char* reason) {
   ++port_.stats.connections_refused;
   if (port_.may_log_refusal())
-    spdlog::error(fmt::format("{}: refused a connection: {}", port_.opts.port_name(), std::strerror(error)));
+    spdlog::error(fmt::format("{}: refused a connection: {}", port_.opts.port_name(), reason));
 }
 
 }  // namespace troupe::gateway

@@ -26,6 +26,7 @@ class acceptor final : public io::fd_handler {
   void on_ready(int, std::uint32_t) override { accept_pending(); }
   void accept_pending();
   void refuse_for_lack_of_descriptors();
+  void record_refusal(const char* reason);
   void pause_until_tick();
 
   port_context& port_;

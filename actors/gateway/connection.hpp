@@ -91,7 +91,12 @@ class connection final : public io::fd_handler, public flow::connection {
   unique_fd fd;
   std::unique_ptr<io::tls_stream> secured;  ///< null: the client speaks no TLS, or nothing more is said
   const io::peer_name peer;
-  std::string certificate;  ///< the subject of that which its client has shown; empty: none
+  std::string certificate;  ///< the identity in its client's certificate; empty: none
+  // The state of certificate_watch. Times are in seconds since 1970.
+  std::int64_t certificate_expires_s = 0;  ///< 0: the client has no certificate
+  std::int64_t certificate_warning_from_s = 0;
+  std::uint32_t checked_generation = 0;  ///< of the revocation lists that the certificate has passed
+
   phase state = phase::fresh;
   bool opened = false;       ///< the commit actor knows of it
   bool dirty = false;        ///< in the list of those to flush

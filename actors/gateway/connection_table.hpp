@@ -22,6 +22,10 @@ class connection_table {
     return conn && conn->id == id ? conn : nullptr;
   }
 
+  std::size_t slot_count() const { return slots_.size(); }
+  /// Null if the slot is free.
+  connection* at_slot(std::size_t slot) const { return slots_[slot].get(); }
+
   /// The id that the next `insert` expects.
   conn_id next_id(std::size_t thread) const {
     return make_conn_id(next_number_, thread, free_slots_.empty() ? slots_.size() : free_slots_.back());

@@ -13,6 +13,7 @@
 
 #include "actors/gateway/acceptor.hpp"
 #include "actors/gateway/admin_handler.hpp"
+#include "actors/gateway/certificate_watch.hpp"
 #include "actors/gateway/connection_manager.hpp"
 #include "actors/gateway/reply_writer.hpp"
 #include "actors/gateway/request_reader.hpp"
@@ -58,6 +59,7 @@ class gateway_actor final : public io::pinned_actor,
                     if (port_.opts.detect_tls) return port_.opts.detect_tls(std::move(fd), std::move(peer));
                     connections_.admit(std::move(fd), std::move(peer));
                   }),
+        certificates_(port_, connections_),
         admin_(port_, group_, batcher_, connections_),
         reader_(port_, flow_, batcher_, connections_, admin_),
         writer_(port_, flow_, connections_, reader_) {
@@ -132,6 +134,7 @@ class gateway_actor final : public io::pinned_actor,
     acceptor_.on_tick();
     connections_.expire(now_ms);
     connections_.release_idle_buffers();
+    certificates_.on_tick();
     const auto waiting_before = flow_.waiting_for_memory();
     flow_.on_tick(now_ms);
     port_.stats.connections_waiting += flow_.waiting_for_memory() - waiting_before;
@@ -152,6 +155,7 @@ class gateway_actor final : public io::pinned_actor,
       return;
     }
     conn->secured = std::move(given.secured);
+    if (!certificates_.admit(*conn)) return;
     connections_.update_events(*conn);
     if (!given.received.empty()) return reader_.consume(*conn, given.received);
     if (conn->secured) reader_.receive(*conn);  // bytes that came with the end of the handshake have left the socket
@@ -219,6 +223,7 @@ class gateway_actor final : public io::pinned_actor,
   request_batcher batcher_;
   connection_manager connections_;
   acceptor acceptor_;
+  certificate_watch certificates_;
   admin_handler admin_;
   request_reader reader_;
   reply_writer writer_;

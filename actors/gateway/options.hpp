@@ -4,10 +4,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "actors/admin/settings.hpp"
 #include "actors/io/socket.hpp"
 #include "cluster/flow/connection.hpp"
+
+namespace troupe::tls {
+class live_certificates;
+}
 
 namespace troupe::gateway {
 
@@ -28,6 +33,8 @@ struct options : flow::limits {
 
   /// If set, it gets each accepted connection, and sends it back as `adopted` once it knows whether the client uses TLS.
   std::function<void(unique_fd, io::peer_name)> detect_tls{};
+  /// Has the revocation lists for open connections. Null if no client uses TLS.
+  std::shared_ptr<const tls::live_certificates> certificates{};
 
   // ---- connections
   std::size_t max_connections = 50'000;          ///< at least 1, at most 2^24 - 1

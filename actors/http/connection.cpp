@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "actors/io/descriptor_limits.hpp"
 #include "actors/tls/distinguished_name.hpp"
 
 namespace troupe::http {
@@ -36,7 +37,7 @@ connection::~connection() {
 std::string connection::certificate() const {
   if (!tls_ || SSL_get_verify_result(tls_->ssl()) != X509_V_OK) return {};
   const auto* shown = SSL_get0_peer_certificate(tls_->ssl());
-  return shown != nullptr ? tls::distinguished_name(*X509_get_subject_name(shown)) : std::string();
+  return shown != nullptr ? tls::identity_of(*shown) : std::string();
 }
 
 void connection::advance() {
@@ -66,7 +67,8 @@ bool connection::open() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0) return false;
   engine_.fd.reset(ends[0]);
-  return options_.attach(unique_fd(ends[1]));
+  unique_fd of_engine(ends[1]);
+  return io::may_keep_descriptor(io::descriptor_user::http, ends[1]) && options_.attach(std::move(of_engine));
 }
 
 bool connection::relay() {

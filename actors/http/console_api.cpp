@@ -334,7 +334,8 @@ console_answer console_api::subtrees(const console_request& request) {
 }
 
 console_answer console_api::top(const identity& who, const console_context& context) {
-  return answer_with(top_json(context.config.id, *context.node.stats.tenants.get(), is_superuser(who)));
+  const auto& stats = context.node.stats;
+  return answer_with(top_json(context.config.id, *stats.tenants.get(), stats.tls.clients(), is_superuser(who)));
 }
 
 bool console_api::is_superuser(const identity& who) {

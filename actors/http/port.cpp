@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "actors/io/descriptor_limits.hpp"
 #include "actors/io/second_timer.hpp"
 
 namespace troupe::http {
@@ -67,8 +68,8 @@ void port::accept_some() {
     auto socket = listener_.accept(from);
     if (!socket && (errno == EINTR || errno == ECONNABORTED)) continue;
     if (!socket && errno == EAGAIN) return;
-    if (!socket) {
-      const auto why = std::generic_category().message(errno);
+    if (!socket || !io::may_keep_descriptor(io::descriptor_user::http, socket.get())) {
+      const auto why = socket ? std::string(io::no_free_descriptor) : std::generic_category().message(errno);
       if (!std::exchange(accept_fails_, true))
         spdlog::error(fmt::format("{}: cannot accept connections: {}; retrying every second", options_.name, why));
       return set_accepting(false);  // the waiting caller keeps the socket ready, so the loop would spin

@@ -38,9 +38,19 @@ nlohmann::ordered_json tenants_json(const std::vector<commit::tenant_status>& te
   return list;
 }
 
+nlohmann::ordered_json certificates_json(const expiring_clients& expiring) {
+  auto list = nlohmann::ordered_json::array();
+  for (const auto& [certificate, connections] : expiring.listed) {
+    const auto& [expires_s, identity] = certificate;
+    list.push_back({{"identity", identity}, {"expires_ms", expires_s * 1000}, {"connections", connections}});
+  }
+  return list;
+}
+
 }  // namespace
 
-nlohmann::ordered_json top_json(node_id node, const commit::tenant_report& report, bool for_superuser) {
+nlohmann::ordered_json top_json(node_id node, const commit::tenant_report& report, const expiring_clients& expiring,
+                                bool for_superuser) {
   const auto& lists = for_superuser ? report.for_superusers : report.for_anybody;
   nlohmann::ordered_json top;
   top["node"] = node;
@@ -49,6 +59,7 @@ nlohmann::ordered_json top_json(node_id node, const commit::tenant_report& repor
   top["clients"] = usage_json("address", lists.clients, report);
   top["paths"] = usage_json("path", lists.paths, report);
   if (for_superuser) top["tenants"] = tenants_json(report.tenants);
+  if (for_superuser) top["expiring_certificates"] = certificates_json(expiring);
   return top;
 }
 

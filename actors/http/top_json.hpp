@@ -3,12 +3,13 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "actors/admin/tls_board.hpp"
 #include "cluster/commit/tenants/tenant_report.hpp"
 #include "schema/ids.hpp"
 
 namespace troupe::http {
 
-/// Only a superuser gets identities, protected paths and the tenants.
-nlohmann::ordered_json top_json(node_id, const commit::tenant_report&, bool for_superuser);
+/// Only a superuser gets identities, protected paths, the tenants and the expiring certificates.
+nlohmann::ordered_json top_json(node_id, const commit::tenant_report&, const expiring_clients&, bool for_superuser);
 
 }  // namespace troupe::http

@@ -54,7 +54,22 @@ bool has_short_wildcard_for(const X509* certificate, const std::string& host) {
   return false;
 }
 
+bool has_name(X509* certificate, const std::string& host) {
+  return X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1 ||
+         has_short_wildcard_for(certificate, host);
+}
+
+std::string without_trailing_dot(const std::string& host) {
+  return host.size() > 1 && host.back() == '.' ? host.substr(0, host.size() - 1) : host;
+}
+
 }  // namespace
+
+std::string server_name_of(const std::string& host) {
+  in_addr ignored{};
+  const bool is_address = host.find(':') != std::string::npos || ::inet_pton(AF_INET, host.c_str(), &ignored) == 1;
+  return is_address ? std::string() : without_trailing_dot(host);
+}
 
 bool is_certificate_for(const SSL* ssl, const std::string& host) {
   return is_certificate_for(SSL_get0_peer_certificate(ssl), host);
@@ -62,9 +77,9 @@ bool is_certificate_for(const SSL* ssl, const std::string& host) {
 
 bool is_certificate_for(X509* certificate, const std::string& host) {
   if (certificate == nullptr) return false;
-  return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-         X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1 ||
-         has_short_wildcard_for(certificate, host);
+  // `troupe certs` of earlier releases wrote the dot into the certificate.
+  return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 || has_name(certificate, host) ||
+         has_name(certificate, without_trailing_dot(host));
 }
 
 std::string certificate_names(const SSL* ssl) { return certificate_names(SSL_get0_peer_certificate(ssl)); }

@@ -7,6 +7,10 @@
 
 namespace troupe::io {
 
+/// The host as SNI takes it, without a trailing dot. Empty for an IP address, which SNI forbids.
+std::string server_name_of(const std::string& host);
+
+/// A trailing dot of the host does not matter.
 bool is_certificate_for(const SSL*, const std::string& host);
 bool is_certificate_for(X509*, const std::string& host);
 /// For messages: "zoo1, 10.0.0.1".

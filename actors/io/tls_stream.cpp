@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "actors/io/frame_records.hpp"
+#include "actors/io/tls_names.hpp"
 
 namespace troupe::io {
 namespace {
@@ -52,6 +53,7 @@ std::string why_no_handshake(const SSL* ssl) {
       return "the remote side does not use TLS";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:  // of an authority that has the name of its own
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
@@ -113,7 +115,8 @@ struct tls_stream::socket_calls {
   }
 };
 
-tls_stream::tls_stream(SSL_CTX& context, int fd, side s) : fd_(fd), ssl_(SSL_new(&context), SSL_free) {
+tls_stream::tls_stream(SSL_CTX& context, int fd, side s, const std::string& host)
+    : fd_(fd), ssl_(SSL_new(&context), SSL_free) {
   auto* calls = BIO_new(socket_calls::table());
   if (!ssl_ || calls == nullptr) {
     BIO_free(calls);
@@ -124,6 +127,7 @@ tls_stream::tls_stream(SSL_CTX& context, int fd, side s) : fd_(fd), ssl_(SSL_new
   BIO_set_init(calls, 1);
   SSL_set_bio(ssl_.get(), calls, calls);
   s == side::dials ? SSL_set_connect_state(ssl_.get()) : SSL_set_accept_state(ssl_.get());
+  if (const auto name = server_name_of(host); !name.empty()) SSL_set_tlsext_host_name(ssl_.get(), name.c_str());
 }
 
 /// As if both ends had said goodbye: else OpenSSL would take the session for a broken one, which nobody can take up again.
@@ -243,20 +247,18 @@ std::int64_t tls_stream::write_frames(const iovec* parts, std::size_t count) {
   return -1;
 }
 
-/// A batch ends with the record that brings it to the size of a full record. That limits `unsent_` to about two full records.
 bool tls_stream::encrypt_frames(const iovec* parts, std::size_t count, std::string& ciphertext) {
   frame_records records({parts, count}, frame_left_);
-  const auto has_next = [&] { return !records.empty() && batch_bytes_ < max_record_bytes; };
+  batch_bytes_ = records.batch_bytes();
   // In this mode OpenSSL would allocate and free its buffer for each record. Once for each batch is enough.
   const auto release_mode = SSL_get_mode(ssl_.get()) & SSL_MODE_RELEASE_BUFFERS;
   SSL_clear_mode(ssl_.get(), release_mode);
   forget_complaints();
   collected_ = &ciphertext;
   int result = 1;
-  while (result == 1 && has_next()) {
+  while (result == 1 && !records.empty()) {
     auto record = records.next(gathered);
-    batch_bytes_ += record.size();
-    if (!has_next()) SSL_set_mode(ssl_.get(), release_mode);
+    if (records.empty()) SSL_set_mode(ssl_.get(), release_mode);
     // A client can negotiate smaller records, and then OpenSSL takes only a part.
     while (result == 1 && !record.empty()) {
       std::size_t written = 0;

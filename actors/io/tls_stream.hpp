@@ -26,7 +26,8 @@ class tls_stream {
   enum class side : std::uint8_t { dials, accepts };
 
   /// `fd`: a socket that does not block and outlives this. Throws std::runtime_error if OpenSSL has no memory.
-  tls_stream(SSL_CTX&, int fd, side);
+  /// The side that dials names the `host`, which is sent as the server name (SNI) unless it is an address.
+  tls_stream(SSL_CTX&, int fd, side, const std::string& host = {});
   ~tls_stream();
   tls_stream(const tls_stream&) = delete;
   tls_stream& operator=(const tls_stream&) = delete;
@@ -44,8 +45,7 @@ class tls_stream {
   std::int64_t read(char* to, std::size_t size);
   /// As ::writev.
   std::int64_t write(const iovec* parts, std::size_t count);
-  /// As `write`, for a stream of ZooKeeper's frames: each frame ends a record, and one system call sends a batch of records.
-  /// kazoo and ZooKeeper's C client read one frame and then wait for the socket, so they would miss a second frame in the same record.
+  /// As `write`, for a stream of ZooKeeper's frames. One system call sends a batch of records (see frame_records.hpp).
   /// After EAGAIN, the next call must begin with the same bytes. A stream uses either this or `write`.
   std::int64_t write_frames(const iovec* parts, std::size_t count);
   /// The last `read` has left something that no event of the socket will tell of.

@@ -70,7 +70,8 @@ void zookeeper_socket::finish_connecting() {
   if (error != 0) return fail(error_text(error));
   watch(EPOLLIN);
   stage_ = tls_context_ ? stage::securing : stage::open;
-  if (tls_context_) tls_ = std::make_unique<io::tls_stream>(*tls_context_, fd_.get(), io::tls_stream::side::dials);
+  if (tls_context_)
+    tls_ = std::make_unique<io::tls_stream>(*tls_context_, fd_.get(), io::tls_stream::side::dials, host_);
   // What the owner sends waits for the handshake, which thereby gets the longer timeout of a first answer.
   owner_.on_connected();
   if (stage_ == stage::securing) continue_handshake();

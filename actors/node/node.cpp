@@ -278,14 +278,16 @@ class node_process {
         spawn<peer::peer_links>(system_, &loop_, std::move(ports.peers), std::move(links), stats_, stats_.events,
                                 peer::command_handler(std::bind_front(&node_process::on_command, this)));
     auto of_client_port = gateway_of(config_);
+    of_client_port.certificates = tls.of_clients();
     if (config_.client_port_tls)
       of_client_port.detect_tls = [&tls](unique_fd fd, io::peer_name from) {
         tls.detect_tls(std::move(fd), std::move(from));
       };
     all_.gateways = gateway::spawn_gateways(system_, loops_, std::move(ports.clients), of_client_port, stats_);
+    auto of_actor_port = actor_gateway_of(config_);
+    of_actor_port.certificates = tls.of_clients();
     if (config_.serves_actors() || std::ranges::any_of(config_.actors, has_client))
-      all_.actor_gateways =
-          gateway::spawn_gateways(system_, loops_, std::move(ports.actors), actor_gateway_of(config_), stats_);
+      all_.actor_gateways = gateway::spawn_gateways(system_, loops_, std::move(ports.actors), of_actor_port, stats_);
   }
 
   void spawn_services(node_data& data) {

@@ -1,11 +1,48 @@
 #include "actors/node/node_tls.hpp"
 
+#include <ctime>
+#include <tuple>
 #include <utility>
 
 #include "actors/config/credentials.hpp"
 #include "actors/gateway/gateway.hpp"
+#include "actors/tls/trust.hpp"
+#include "base/printable.hpp"
 
 namespace troupe {
+namespace {
+
+/// Of several CAs that expire soon, the report has a used one, and among those the first to expire.
+void add_other_ca(const tls::other_ca& ca, std::int64_t now_s, status::tls_report& to) {
+  if (now_s < ca.expires.warning_from_s) return;
+  const bool was_used = ca.was_used();
+  const bool is_more_urgent =
+      std::tuple(!was_used, ca.expires.at_s) < std::tuple(!to.other_ca_was_used, to.other_ca_expires_s);
+  if (!to.other_ca.empty() && !is_more_urgent) return;
+  to.other_ca = printable(ca.expires.what);
+  to.other_ca_expires_s = ca.expires.at_s;
+  to.other_ca_was_used = was_used;
+}
+
+status::tls_report report_files(const tls::certificate_keeper::list& all, const tls::expiry& first_to_expire,
+                                const tls::expiry& first_to_warn) {
+  const auto now_s = std::time(nullptr);
+  status::tls_report report;
+  const auto& warned = first_to_expire.at_s <= now_s ? first_to_expire : first_to_warn;
+  if (warned.is_ca) report.needed_ca = printable(warned.what);
+  for (const auto& one : all) {
+    const auto context = one->context();
+    const auto& trust = tls::trust_of(*context);
+    for (const auto& ca : trust.other_cas) add_other_ca(ca, now_s, report);
+    const auto next_update_s = trust.revoked.next_update_s();
+    if (next_update_s == 0 || (report.crl_next_update_s != 0 && report.crl_next_update_s <= next_update_s)) continue;
+    report.crl_next_update_s = next_update_s;
+    report.crl_file = trust.crl_file;
+  }
+  return report;
+}
+
+}  // namespace
 
 node_tls::node_tls(const node_config& c, node_stats& stats, audit::trail* audit)
     : config_(c), stats_(stats), audit_(audit) {
@@ -21,7 +58,8 @@ node_tls::node_tls(const node_config& c, node_stats& stats, audit::trail* audit)
   if (c.http_port != 0 && c.http_tls) of_http_ = make("TLS for HTTP", c.http_tls_settings(), tls::other_end::http);
   if (c.secure_metrics_port != 0) of_metrics_ = make("TLS for metrics", c.metrics_tls, tls::other_end::client);
   keeper_ = std::make_unique<tls::certificate_keeper>(
-      std::move(all), [&stats](const tls::expiry& first_to_expire, const tls::expiry& first_to_warn) {
+      all, [&stats, all](const tls::expiry& first_to_expire, const tls::expiry& first_to_warn) {
+        stats.tls.set_files(report_files(all, first_to_expire, first_to_warn));
         stats.certificate_warning_from_s = first_to_warn.warning_from_s;
         stats.warned_certificate_expires_s = first_to_warn.at_s;
         stats.certificate_ends_s = first_to_expire.at_s;
@@ -29,9 +67,17 @@ node_tls::node_tls(const node_config& c, node_stats& stats, audit::trail* audit)
 }
 
 void node_tls::add_hooks(reloader& reload) const {
-  std::vector<std::string> keys{"tls-certificate", "tls-key",         "tls-key-password",     "tls-key-password-file",
-                                "tls-ca",          "tls-ca-password", "tls-ca-password-file", "tls-client-certificates",
-                                "tls-protocols",   "tls-ciphers"};
+  std::vector<std::string> keys{"tls-certificate",
+                                "tls-key",
+                                "tls-key-password",
+                                "tls-key-password-file",
+                                "tls-ca",
+                                "tls-ca-password",
+                                "tls-ca-password-file",
+                                "tls-client-certificates",
+                                "tls-protocols",
+                                "tls-ciphers",
+                                "tls-crl"};
   if (of_clients_) {
     const auto apply = [certificates = of_clients_](const node_config& fresh) { certificates->reload(fresh.tls); };
     reload.add("TLS for clients", apply, keys);
@@ -48,15 +94,16 @@ void node_tls::add_hooks(reloader& reload) const {
     const auto apply = [certificates = of_metrics_](const node_config& fresh) {
       certificates->reload(fresh.metrics_tls);
     };
-    reload.add("TLS for metrics", apply,
-               {"metrics-certificate", "metrics-key-password", "metrics-ca", "metrics-ca-password"});
+    reload.add(
+        "TLS for metrics", apply,
+        {"metrics-certificate", "metrics-key", "metrics-key-password", "metrics-ca", "metrics-ca-password", "tls-crl"});
   }
   if (of_links_) {
     const auto apply = [certificates = of_links_](const node_config& fresh) { certificates->reload(fresh.link_tls); };
     reload.add(
         "TLS between nodes", apply,
         {"peer-tls-certificate", "peer-tls-key", "peer-tls-key-password", "peer-tls-key-password-file", "peer-tls-ca",
-         "peer-tls-ca-password", "peer-tls-ca-password-file", "peer-tls-protocols", "peer-tls-ciphers"});
+         "peer-tls-ca-password", "peer-tls-ca-password-file", "peer-tls-protocols", "peer-tls-ciphers", "tls-crl"});
   }
 }
 

@@ -295,6 +295,7 @@ void status_actor::add_statistics(status::node_report& report) {
   report.certificate_expires_s = stats.certificate_ends_s;
   report.certificate_warning_from_s = stats.certificate_warning_from_s;
   report.warned_certificate_expires_s = stats.warned_certificate_expires_s;
+  report.tls = stats.tls.report();
   report.extensions = stats.extensions.get();
   if (!stats.backups.wanted) return;
   auto backups = stats.backups.get();

@@ -127,6 +127,7 @@ void peer_links::flush(link& l) {
 }
 
 void peer_links::on_tick(std::int64_t now_ms) {
+  drop_revoked();
   for (std::size_t i = 0; i < links_.size();) {
     auto& l = *links_[i];
     if (l.state == link::phase::up) {

@@ -94,6 +94,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   bool is_readable(link&);
   void secure(link&);
   void on_shaken(tls::shaken&);
+  void drop_revoked();
 
   // ---- receiving.cpp: what comes in
   void on_link_ready(link&, std::uint32_t events) override;
@@ -118,6 +119,7 @@ class peer_links final : public actors::isolated_actor<links_inbox, links_recipi
   inbox self_;  ///< keeps the actor alive while the loop points at it
 
   std::unique_ptr<tls::handshakes> handshakes_;  ///< null: no TLS
+  std::shared_ptr<SSL_CTX> checked_context_;     ///< has the revocation lists that all connections have passed
   std::uint64_t last_link_ = 0;                  ///< its number
   bool accept_later_ = false;
   std::map<node_id, peer_state> peers_;

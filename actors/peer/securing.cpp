@@ -8,8 +8,22 @@
 #include <cerrno>
 
 #include "actors/peer/peer_links.hpp"
+#include "actors/tls/trust.hpp"
 
 namespace troupe::peer {
+namespace {
+
+constexpr const char* revoked_peer = "its certificate has been revoked (tls-crl)";
+
+/// A public CA gives a server's certificate to anybody. So such a certificate must name a member, also where the peer secret or
+/// `peer-tls-verify-names = false` lets other certificates pass without a name.
+bool is_server_certificate_of_non_member(const io::tls_stream& secured, const options& own) {
+  const auto is_named = [&](const member& one) { return secured.is_for(one.host); };
+  return tls::is_for_servers_only(*secured.ssl()) && std::ranges::none_of(own.members, is_named) &&
+         std::ranges::none_of(own.configured, is_named);
+}
+
+}  // namespace
 
 bool peer_links::is_readable(link& l) {
   if (l.state != link::phase::accepted || l.secured || l.without_tls) return true;
@@ -29,7 +43,23 @@ bool peer_links::is_readable(link& l) {
 void peer_links::secure(link& l) {
   using side = io::tls_stream::side;
   loop_.unwatch(l.fd.get());
-  handshakes_->begin(l.number, std::move(l.fd), l.state == link::phase::connecting ? side::dials : side::accepts);
+  if (l.state != link::phase::connecting) return handshakes_->begin(l.number, std::move(l.fd), side::accepts);
+  handshakes_->begin(l.number, std::move(l.fd), side::dials, peers_[l.peer].target.host);
+}
+
+void peer_links::drop_revoked() {
+  if (!options_.certificates) return;
+  auto current = options_.certificates->context();
+  if (current == checked_context_) return;
+  checked_context_ = std::move(current);
+  const auto& trust = tls::trust_of(*checked_context_);
+  for (std::size_t i = 0; i < links_.size();) {
+    auto& l = *links_[i];
+    if (l.secured && trust.revokes_other_end(*l.secured->ssl()))
+      drop(l, revoked_peer, false, status::connection_cause::credentials);
+    else
+      ++i;  // drop takes it out of links_
+  }
 }
 
 void peer_links::on_shaken(tls::shaken& s) {
@@ -43,6 +73,15 @@ void peer_links::on_shaken(tls::shaken& s) {
     return drop(l, may_be_open ? "the peer does not use TLS yet: retrying without TLS" : s.error, false,
                 s.was_answered ? status::connection_cause::credentials : status::connection_cause::other);
   }
+  // The handshake may have begun with older revocation lists.
+  if (tls::trust_of(*options_.certificates->context()).revokes_other_end(*s.secured->ssl()))
+    return drop(l, revoked_peer, false, status::connection_cause::credentials);
+  if (is_server_certificate_of_non_member(*s.secured, options_))
+    return drop(l,
+                "its certificate lacks the key usage clientAuth, and is for " + s.secured->names_of_other_end() +
+                    ", which is not the host of a member; add a new node with `troupe member add ID HOST:PORT "
+                    "--observer` first",
+                false, status::connection_cause::credentials);
   l.fd = std::move(s.fd);
   l.secured = std::move(s.secured);
   l.greeting.is_certificate_for = [&l](const std::string& host) { return l.secured->is_for(host); };

@@ -16,6 +16,7 @@
 #include "actors/tls/key_store.hpp"
 #include "actors/tls/negotiation.hpp"
 #include "actors/tls/tickets.hpp"
+#include "actors/tls/trust.hpp"
 #include "base/secret_file.hpp"
 
 namespace troupe::tls {
@@ -129,10 +130,19 @@ certificate_list read_authorities(const settings& s) {
   return trusted;
 }
 
-/// The HTTP port looks at the result of the verification after the handshake.
-int accept_any_certificate(int, X509_STORE_CTX*) { return 1; }
+revocation_lists read_revocation_lists(const settings& s, const certificate_list& authorities) {
+  if (s.revocation_lists.empty()) return {};
+  const auto bytes = read_bytes(s.revocation_lists);
+  try {
+    revocation_lists lists(bytes);
+    lists.check_signatures(authorities);
+    return lists;
+  } catch (const std::runtime_error& e) {
+    fail(s.revocation_lists, e.what());
+  }
+}
 
-void ask_for_certificates(SSL_CTX* c, const certificate_list& authorities, const settings& s, other_end who) {
+void ask_for_certificates(SSL_CTX* c, const certificate_list& authorities, const settings& s) {
   for (const auto& one : authorities) {
     if (X509_STORE_add_cert(SSL_CTX_get_cert_store(c), one.get()) != 1 || SSL_CTX_add_client_CA(c, one.get()) != 1)
       fail(s.authorities, "OpenSSL refuses a certificate: " + io::last_tls_complaint());
@@ -140,7 +150,7 @@ void ask_for_certificates(SSL_CTX* c, const certificate_list& authorities, const
   // As in a Java trust store, an intermediate CA is a trust anchor without its root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(c), X509_V_FLAG_PARTIAL_CHAIN);
   const int fail_without = s.of_clients == demand::need ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
-  SSL_CTX_set_verify(c, SSL_VERIFY_PEER | fail_without, who == other_end::http ? accept_any_certificate : nullptr);
+  SSL_CTX_set_verify(c, SSL_VERIFY_PEER | fail_without, nullptr);
 }
 
 /// Links live long, and a resumed HTTP session would keep its identity after its CA was removed. Both protocols have lengths, so
@@ -151,34 +161,71 @@ void disable_resumption(SSL_CTX* c) {
   SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_IGNORE_UNEXPECTED_EOF);
 }
 
+expiry expiry_of_ca(const certificate_ptr& ca, const std::filesystem::path& file) {
+  auto result = expiry_of(*ca);
+  const auto name = distinguished_name(*X509_get_subject_name(ca.get()));
+  result.what = fmt::format("the CA certificate '{}' in {}", name, file.string());
+  result.is_ca = true;
+  return result;
+}
+
+/// Adds the node's certificate and the CAs of its chain. Returns the complete chain.
+certificate_list add_own_expiries(certificate_list chain, const certificate_list& authorities, const settings& s,
+                                  std::vector<expiry>& to) {
+  to.push_back(expiry_of(*chain.front()));
+  to.back().what = "the certificate in " + s.certificate.string();
+  const auto presented = chain.size();
+  complete_chain(chain, authorities);
+  for (std::size_t i = 1; i < chain.size(); ++i)
+    to.push_back(expiry_of_ca(chain[i], i < presented ? s.certificate : s.authorities));
+  return chain;
+}
+
+/// The port depends on the CA that expires last, because no certificate is accepted afterwards. Any other CA that has expired already
+/// is ignored: bundles keep such CAs.
+void add_ca_expiries(const certificate_list& own_chains, const settings& s, trust& known, std::vector<expiry>& to) {
+  if (known.authorities.empty()) return;
+  const auto last = std::ranges::max(known.authorities, {}, [](const auto& ca) { return end_of(ca.get()); });
+  to.push_back(expiry_of_ca(last, s.authorities));
+  for (const auto& ca : known.authorities) {
+    const auto is_same = [&](const certificate_ptr& other) { return X509_cmp(ca.get(), other.get()) == 0; };
+    if (is_same(last) || has_expired(ca) || std::ranges::any_of(own_chains, is_same)) continue;
+    known.other_cas.push_back({expiry_of_ca(ca, s.authorities), fingerprint_of(*ca)});
+  }
+}
+
+/// Also collects the expiries, which depend on the trusted CAs.
+trust read_trust(const SSL_CTX& context, const settings& s, other_end who, std::vector<expiry>& expiries) {
+  trust known{.who = who, .authorities = read_authorities(s), .crl_file = s.revocation_lists.string()};
+  known.revoked = read_revocation_lists(s, known.authorities);
+  auto own = add_own_expiries(presented_identity(context, role::server).chain, known.authorities, s, expiries);
+  if (who == other_end::node) {
+    const auto dialing =
+        add_own_expiries(presented_identity(context, role::client).chain, known.authorities, s, expiries);
+    own.insert(own.end(), dialing.begin(), dialing.end());
+  }
+  add_ca_expiries(own, s, known, expiries);
+  if (known.revokes_chain(own)) {
+    known.own_revocation = fmt::format(
+        "{} ('tls-crl') revokes this node's own certificate in {}, or a CA of its chain; install a new certificate "
+        "with a new key",
+        known.crl_file, s.certificate.string());
+  }
+  return known;
+}
+
+}  // namespace
+
 std::int64_t seconds_of(const ASN1_TIME* time) {
   std::tm parts{};
   return ASN1_TIME_to_tm(time, &parts) == 1 ? ::timegm(&parts) : 0;
 }
 
-/// A CA that has expired already is ignored if this node's chain does not need it and a valid CA remains: bundles keep such CAs.
-void add_expiries(certificate_list chain, const certificate_list& authorities, const settings& s,
-                  std::vector<expiry>& to) {
-  const auto add = [&](const certificate_ptr& certificate, std::string what) {
-    const auto end_s = end_of(certificate.get());
-    const auto lifetime_s = end_s - seconds_of(X509_get0_notBefore(certificate.get()));
-    to.push_back({end_s, end_s - expiry_warning_period_s(lifetime_s), std::move(what)});
-  };
-  const auto add_ca = [&](const certificate_ptr& ca, const std::filesystem::path& file) {
-    const auto name = distinguished_name(*X509_get_subject_name(ca.get()));
-    add(ca, fmt::format("the CA certificate '{}' in {}", name, file.string()));
-  };
-  add(chain.front(), "the certificate in " + s.certificate.string());
-  const auto presented = chain.size();
-  complete_chain(chain, authorities);
-  for (std::size_t i = 1; i < chain.size(); ++i) add_ca(chain[i], i < presented ? s.certificate : s.authorities);
-  const bool all_expired = std::all_of(authorities.begin(), authorities.end(), has_expired);
-  for (const auto& one : authorities) {
-    if (all_expired || !has_expired(one)) add_ca(one, s.authorities);
-  }
+expiry expiry_of(const X509& certificate) {
+  const auto end_s = end_of(&certificate);
+  const auto lifetime_s = end_s - seconds_of(X509_get0_notBefore(&certificate));
+  return {end_s, end_s - expiry_warning_period_s(lifetime_s), {}};
 }
-
-}  // namespace
 
 std::int64_t end_of(const X509* certificate) { return seconds_of(X509_get0_notAfter(certificate)); }
 
@@ -214,17 +261,15 @@ loaded load(const settings& s, other_end who) {
     fail(s.key, fmt::format(
                     "no enabled cipher suite works with its {} key; list a suite for that key type, or use another key",
                     EVP_PKEY_get0_type_name(own.key.get())));
-  const auto authorities = read_authorities(s);
-  if (!authorities.empty()) ask_for_certificates(c, authorities, s, who);
+  loaded result{context, {}};
+  attach_trust(*c, read_trust(*c, s, who, result.expiries));
+  if (const auto& authorities = trust_of(*c).authorities; !authorities.empty()) ask_for_certificates(c, authorities, s);
   if (who == other_end::client) {
     give_tickets(*c, s.of_clients, s.ticket_secret);
   } else {
     disable_resumption(c);
   }
   ERR_clear_error();
-  loaded result{context, {}};
-  add_expiries(own.chain, authorities, s, result.expiries);
-  if (who == other_end::node) add_expiries(presented_identity(*c, role::client).chain, authorities, s, result.expiries);
   return result;
 }
 

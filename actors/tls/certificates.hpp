@@ -28,8 +28,9 @@ struct settings {
   std::filesystem::path key_password_file{};
   std::string authorities_password{};
   std::filesystem::path authorities_password_file{};
-  std::vector<std::string> protocols{};  ///< empty: TLS 1.2 and 1.3
-  std::vector<std::string> ciphers{};    ///< IANA's names; empty: OpenSSL's defaults
+  std::vector<std::string> protocols{};      ///< empty: TLS 1.2 and 1.3
+  std::vector<std::string> ciphers{};        ///< IANA's names; empty: OpenSSL's defaults
+  std::filesystem::path revocation_lists{};  ///< empty: no certificate is revoked
   bool operator==(const settings&) const = default;
 };
 
@@ -45,6 +46,7 @@ struct expiry {
   std::int64_t at_s = 0;
   std::int64_t warning_from_s = 0;  ///< see `expiry_warning_period_s`
   std::string what;                 ///< for the log: "the certificate in FILE"
+  bool is_ca = false;
 
   /// One line for the log if it has expired or soon will; otherwise empty.
   std::string warning(std::int64_t now_s) const;
@@ -56,12 +58,16 @@ std::int64_t expiry_warning_period_s(std::int64_t lifetime_s);
 
 struct loaded {
   std::shared_ptr<SSL_CTX> context;
-  std::vector<expiry> expiries;  ///< of the certificates that the port depends on; never empty
+  std::vector<expiry>
+      expiries;  ///< of the certificates that the port depends on; never empty. See also trust::other_cas
 };
 
 /// Throws std::runtime_error that names the file and what is wrong with it.
 loaded load(const settings&, other_end = other_end::client);
 
-std::int64_t end_of(const X509*);  ///< in seconds since 1970
+/// Without a value for `what`.
+expiry expiry_of(const X509&);
+std::int64_t end_of(const X509*);           ///< in seconds since 1970
+std::int64_t seconds_of(const ASN1_TIME*);  ///< since 1970
 
 }  // namespace troupe::tls

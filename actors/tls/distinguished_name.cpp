@@ -2,7 +2,7 @@
 
 #include <openssl/obj_mac.h>
 #include <openssl/objects.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <array>
@@ -63,18 +63,22 @@ std::string escaped(std::string_view value) {
   return text;
 }
 
+std::string value_text(const ASN1_STRING* value) {
+  unsigned char* bytes = nullptr;
+  const int size = ASN1_STRING_to_UTF8(&bytes, value);
+  if (size < 0) return hexadecimal_of(value);
+  auto text = escaped({reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size)});
+  OPENSSL_free(bytes);
+  return text;
+}
+
 std::string text_of(const X509_NAME_ENTRY& entry) {
   const auto* type = X509_NAME_ENTRY_get_object(&entry);
   const auto* value = X509_NAME_ENTRY_get_data(&entry);
   const auto* known = std::find_if(types_with_names.begin(), types_with_names.end(),
                                    [&](const auto& one) { return one.first == OBJ_obj2nid(type); });
   if (known == types_with_names.end()) return number_of(type) + "=" + hexadecimal_of(value);
-  unsigned char* bytes = nullptr;
-  const int size = ASN1_STRING_to_UTF8(&bytes, value);
-  if (size < 0) return std::string(known->second) + "=" + hexadecimal_of(value);
-  auto text = escaped({reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size)});
-  OPENSSL_free(bytes);
-  return std::string(known->second) + "=" + text;
+  return std::string(known->second) + "=" + value_text(value);
 }
 
 }  // namespace
@@ -92,6 +96,19 @@ std::string distinguished_name(const X509_NAME& name) {
     part.clear();
   }
   return text;
+}
+
+std::string identity_of(const X509& certificate) {
+  if (auto subject = distinguished_name(*X509_get_subject_name(&certificate)); !subject.empty()) return subject;
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)),
+      GENERAL_NAMES_free);
+  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const auto* name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type == GEN_URI) return "URI=" + value_text(name->d.uniformResourceIdentifier);
+    if (name->type == GEN_DNS) return "DNS=" + value_text(name->d.dNSName);
+  }
+  return {};
 }
 
 }  // namespace troupe::tls

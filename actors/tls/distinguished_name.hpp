@@ -11,4 +11,8 @@ namespace troupe::tls {
 /// "CN=app,OU=shop,O=Example,C=DE"
 std::string distinguished_name(const X509_NAME&);
 
+/// The subject. If the subject is empty, the first URI or DNS name: "URI=spiffe://example.org/app" or "DNS=app.example.org". No subject
+/// begins like that, because a subject has a number in place of each type that RFC 2253 does not name. Empty if there is no such name.
+std::string identity_of(const X509&);
+
 }  // namespace troupe::tls

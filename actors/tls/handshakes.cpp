@@ -15,8 +15,8 @@ class handshakes::one final : public io::fd_handler {
   one(const one&) = delete;
   one& operator=(const one&) = delete;
 
-  void begin(io::tls_stream::side side) {
-    stream = std::make_unique<io::tls_stream>(*owner_.certificates_->context(), fd.get(), side);
+  void begin(io::tls_stream::side side, const std::string& host) {
+    stream = std::make_unique<io::tls_stream>(*owner_.certificates_->context(), fd.get(), side, host);
     is_watched_ = owner_.loop_.try_watch(fd.get(), events_, this);
     if (!is_watched_)
       return owner_.finish(*this, "cannot add the connection to epoll; check fs.epoll.max_user_watches");
@@ -58,11 +58,11 @@ handshakes::~handshakes() {
   all_.clear();
 }
 
-void handshakes::begin(std::uint64_t number, unique_fd fd, io::tls_stream::side side) {
+void handshakes::begin(std::uint64_t number, unique_fd fd, io::tls_stream::side side, std::string host) {
   // What is posted can be copied, a descriptor cannot.
-  loop_.post([this, number, side, held = std::make_shared<unique_fd>(std::move(fd))] {
+  loop_.post([this, number, side, host = std::move(host), held = std::make_shared<unique_fd>(std::move(fd))] {
     auto& added = *all_.emplace(number, std::make_unique<one>(*this, number, std::move(*held))).first->second;
-    added.begin(side);
+    added.begin(side, host);
   });
 }
 

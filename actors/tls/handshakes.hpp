@@ -33,8 +33,8 @@ class handshakes {
   handshakes(const handshakes&) = delete;
   handshakes& operator=(const handshakes&) = delete;
 
-  /// From any thread. Nobody else watches the time.
-  void begin(std::uint64_t number, unique_fd, io::tls_stream::side);
+  /// From any thread. Nobody else watches the time. The side that dials names the `host`.
+  void begin(std::uint64_t number, unique_fd, io::tls_stream::side, std::string host = {});
   void forget(std::uint64_t number);
   /// Ends the handshake with this error, unless it has ended already.
   void abort(std::uint64_t number, std::string error);

@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "actors/io/tls_stream.hpp"
-#include "base/secret_file.hpp"
+#include "base/pem_text.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -76,7 +76,7 @@ key_store parse_key_store(std::string_view bytes, const std::string& password, s
   // An ASN.1 sequence of more than 127 bytes. Text cannot begin like this.
   const bool is_der = bytes.size() > 2 && bytes[0] == '\x30' && (static_cast<unsigned char>(bytes[1]) & 0xF8U) == 0x80;
   if (is_der) return parse_pkcs12(bytes, password, part);
-  const auto text = secret_text(bytes) + '\n';
+  const auto text = pem_text(bytes);
   if (text.find("-----BEGIN ") != std::string::npos) return parse_pem(text, password, part);
   throw std::runtime_error(
       "is not a PEM, JKS or PKCS#12 file; convert another kind of key store with `keytool -importkeystore "

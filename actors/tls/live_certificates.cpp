@@ -25,8 +25,8 @@ constexpr auto retry_after = std::chrono::seconds(10);
 /// The status change time also moves with chmod and chown, which may make a file readable.
 std::vector<std::int64_t> version_of_files(const settings& s) {
   std::vector<std::int64_t> version;
-  for (const auto* file :
-       {&s.certificate, &s.key, &s.authorities, &s.key_password_file, &s.authorities_password_file}) {
+  for (const auto* file : {&s.certificate, &s.key, &s.authorities, &s.key_password_file, &s.authorities_password_file,
+                           &s.revocation_lists}) {
     struct stat status {};
     const std::int64_t failed = ::stat(file->c_str(), &status);
     version.insert(version.end(), {failed, static_cast<std::int64_t>(status.st_ino), status.st_size,

@@ -18,6 +18,7 @@
 #include <stdexcept>
 
 #include "actors/tls/certificates.hpp"
+#include "actors/tls/trust.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -99,14 +100,42 @@ int choose_keys(SSL* ssl, unsigned char* name, unsigned char* start, EVP_CIPHER_
   return 0;
 }
 
-/// Writes into a ticket that is being made when it ends. A renewed one has that of the first.
+constexpr std::size_t fingerprint_bytes = 32;
+
+/// The part of a ticket's data that follows its end: the fingerprint of the trusted CA, and the intermediate CAs in DER.
+std::string encode_issuers(const STACK_OF(X509) * chain) {
+  const int count = sk_X509_num(chain);
+  if (count <= 0) return {};
+  auto bytes = fingerprint_of(*sk_X509_value(chain, count - 1));
+  bytes.resize(fingerprint_bytes);
+  for (int i = 1; i + 1 < count; ++i) {
+    unsigned char* encoded = nullptr;
+    const int size = i2d_X509(sk_X509_value(chain, i), &encoded);
+    if (size > 0) bytes.append(reinterpret_cast<const char*>(encoded), static_cast<std::size_t>(size));
+    OPENSSL_free(encoded);
+  }
+  return bytes;
+}
+
+/// Empty for a ticket of release 0.9 or earlier. Such a ticket is not accepted where revocation lists apply.
+std::string_view encoded_issuers(const SSL& ssl) {
+  void* data = nullptr;
+  std::size_t size = 0;
+  if (SSL_session_reused(&ssl) != 1 || SSL_SESSION_get0_ticket_appdata(SSL_get_session(&ssl), &data, &size) != 1)
+    return {};
+  const std::string_view all(static_cast<const char*>(data), size);
+  const auto end_of_time = all.find('\0');
+  return end_of_time == std::string_view::npos ? std::string_view() : all.substr(end_of_time + 1);
+}
+
+/// Writes into a ticket that is being made when it ends, and the issuers. A renewed one has those of the first.
 int set_end(SSL* ssl, void*) {
   if (SSL_session_reused(ssl) == 1) return 1;
   std::int64_t end_s = std::time(nullptr) + valid_s;
   const auto* chain = SSL_get0_verified_chain(ssl);
   for (int i = 0; i < sk_X509_num(chain); ++i) end_s = std::min(end_s, end_of(sk_X509_value(chain, i)));
-  const auto text = std::to_string(end_s);
-  return SSL_SESSION_set1_ticket_appdata(SSL_get_session(ssl), text.c_str(), text.size() + 1);
+  const auto text = std::to_string(end_s) + '\0' + encode_issuers(chain);
+  return SSL_SESSION_set1_ticket_appdata(SSL_get_session(ssl), text.data(), text.size());
 }
 
 SSL_TICKET_RETURN check_end(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t, SSL_TICKET_STATUS status,
@@ -119,22 +148,13 @@ SSL_TICKET_RETURN check_end(SSL*, SSL_SESSION* session, const unsigned char*, st
   return is_good ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_IGNORE_RENEW;
 }
 
-/// The same wherever the same authorities are trusted and the same is demanded.
+/// The same wherever the same authorities are trusted, the same lists apply, and the same is demanded.
 std::array<unsigned char, SSL_MAX_SID_CTX_LENGTH> terms_of(const SSL_CTX& c, demand of_clients) {
   std::set<std::string> authorities;
-  const auto release = [](STACK_OF(X509) * list) { sk_X509_pop_free(list, X509_free); };
-  const std::unique_ptr<STACK_OF(X509), decltype(release)> known(X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(&c)),
-                                                                 release);
-  if (known == nullptr) throw std::runtime_error("OpenSSL is out of memory");
-  for (int i = 0; i < sk_X509_num(known.get()); ++i) {
-    const auto* one = sk_X509_value(known.get(), i);
-    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-    unsigned int size = 0;
-    if (X509_digest(one, EVP_sha256(), digest.data(), &size) == 1)
-      authorities.emplace(reinterpret_cast<const char*>(digest.data()), size);
-  }
+  for (const auto& one : trust_of(c).authorities) authorities.insert(fingerprint_of(*one));
   auto text = std::to_string(static_cast<int>(of_clients));
   for (const auto& one : authorities) text += one;
+  text += trust_of(c).revoked.fingerprint();
   std::array<unsigned char, SSL_MAX_SID_CTX_LENGTH> result{};
   if (EVP_Digest(text.data(), text.size(), result.data(), nullptr, EVP_sha256(), nullptr) != 1)
     throw std::runtime_error("OpenSSL cannot compute SHA-256");
@@ -156,5 +176,21 @@ void give_tickets(SSL_CTX& c, demand of_clients, const std::string& secret) {
   SSL_CTX_set_tlsext_ticket_key_evp_cb(&c, choose_keys);
   SSL_CTX_set_session_ticket_cb(&c, set_end, check_end, nullptr);
 }
+
+std::vector<certificate_ptr> intermediates_in_ticket(const SSL& ssl) {
+  const auto issuers = encoded_issuers(ssl);
+  std::vector<certificate_ptr> all;
+  if (issuers.size() <= fingerprint_bytes) return all;
+  const auto* at = reinterpret_cast<const unsigned char*>(issuers.data());
+  const auto* const end = at + issuers.size();
+  for (at += fingerprint_bytes; at < end;) {
+    auto* certificate = d2i_X509(nullptr, &at, end - at);
+    if (certificate == nullptr) break;
+    all.push_back(own_certificate(certificate));
+  }
+  return all;
+}
+
+std::string ca_in_ticket(const SSL& ssl) { return std::string(encoded_issuers(ssl).substr(0, fingerprint_bytes)); }
 
 }  // namespace troupe::tls

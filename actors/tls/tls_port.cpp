@@ -12,8 +12,10 @@
 #include <cstring>
 #include <utility>
 
+#include "actors/io/descriptor_limits.hpp"
 #include "actors/io/second_timer.hpp"
 #include "actors/tls/distinguished_name.hpp"
+#include "actors/tls/trust.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -21,11 +23,9 @@ namespace {
 constexpr std::size_t max_handshakes = 1'000;  ///< under way; others wait in the kernel's queue
 constexpr std::int64_t handshake_ms = 10'000;  ///< as long as the gateway gives a client for its first request
 constexpr const char* timed_out = "the TLS handshake timed out";
-constexpr std::size_t max_silent = 4'096;
-constexpr char handshake_record = 0x16;  ///< no frame length and no four-letter word begins with it
+constexpr std::size_t max_adopted = 5'000;  ///< that are silent or in their handshake
+constexpr char handshake_record = 0x16;     ///< no frame length and no four-letter word begins with it
 constexpr int accepts_per_turn = 64;
-constexpr std::size_t most_held = 256;
-constexpr std::ptrdiff_t most_held_of_one = 8;
 
 }  // namespace
 
@@ -57,8 +57,8 @@ void tls_port::on_ready(int fd, std::uint32_t) {
 
 void tls_port::adopt(unique_fd fd, io::peer_name peer) {
   loop_.post([this, held = std::make_shared<silent_caller>(silent_caller{std::move(fd), {std::move(peer), 0}})] {
-    if (silent_.size() >= max_silent)
-      return tell_refusal(held->who.peer, "too many clients have not sent anything yet");
+    if (silent_.size() + callers_.size() >= max_adopted)
+      return tell_refusal(held->who.peer, "too many clients have not sent anything yet, or are in their handshake");
     const int number = held->fd.get();
     held->who.deadline_ms = loop_.now_ms() + handshake_ms;
     io::no_delay(number);
@@ -82,37 +82,35 @@ void tls_port::on_first_byte(int fd) {
     shaken plain;
     plain.fd = std::move(client.fd);
     around_.take(std::move(plain), std::move(peer), {});
-  } else if (callers_.size() < max_handshakes && bad_callers_.may_begin(peer.address, loop_.now_ms())) {
-    begin_handshake(std::move(client.fd), std::move(peer));
   } else {
-    hold_back(std::move(client.fd), std::move(peer));
+    begin_handshake(std::move(client.fd), std::move(peer));
   }
 }
 
 void tls_port::accept_some() {
   for (int i = 0; i < accepts_per_turn && callers_.size() < max_handshakes; ++i) {
+    // Handshakes that end may free descriptors, so further clients wait for them in the kernel's queue.
+    const bool has_descriptor = io::has_free_descriptor(io::descriptor_user::clients, clock_.get());
+    if (!has_descriptor && !callers_.empty()) return stop_listening();
     sockaddr_storage from{};
     auto fd = listener_.accept(from);
     if (!fd && (errno == EINTR || errno == ECONNABORTED)) continue;
     if (!fd && (errno == EAGAIN || errno == EWOULDBLOCK)) return;
     if (!fd) {
       const std::string why = std::strerror(errno);
-      loop_.modify(listener_.fd.get(), 0);  // whoever waits keeps it ready: the loop would spin
-      listening_ = false;
+      stop_listening();
       if (may_log()) spdlog::error(fmt::format("{}: cannot accept connections: {}", around_.name, why));
       return;
     }
+    if (!has_descriptor) {
+      tell_refusal(io::name_of(from), io::no_free_descriptor);
+      continue;
+    }
     io::no_delay(fd.get());
     io::keep_alive(fd.get());
-    auto peer = io::name_of(from);
-    if (bad_callers_.may_begin(peer.address, loop_.now_ms()))
-      begin_handshake(std::move(fd), std::move(peer));
-    else
-      hold_back(std::move(fd), std::move(peer));
+    begin_handshake(std::move(fd), io::name_of(from));
   }
-  if (callers_.size() < max_handshakes || !listening_) return;
-  loop_.modify(listener_.fd.get(), 0);
-  listening_ = false;
+  if (callers_.size() >= max_handshakes) stop_listening();
 }
 
 void tls_port::begin_handshake(unique_fd fd, io::peer_name peer) {
@@ -128,28 +126,24 @@ void tls_port::on_shaken(shaken& s) {
   listen_again();
   if (s.secured) return serve(s, peer);
   if (!s.was_answered) return;  // a TCP health check, which has not attempted a handshake
-  if (s.error != timed_out) bad_callers_.failed(peer.address, loop_.now_ms());  // a timeout may be our own fault
   tell_refusal(peer, s.error);
 }
 
 void tls_port::serve(shaken& s, const io::peer_name& peer) {
-  bad_callers_.succeeded(peer.address);
+  record_use_of_ca(*s.secured->ssl());
   const auto* shown = SSL_get0_peer_certificate(s.secured->ssl());
-  auto certificate = shown != nullptr ? distinguished_name(*X509_get_subject_name(shown)) : std::string();
-  around_.take(std::move(s), peer, std::move(certificate));
+  auto identity = shown != nullptr ? identity_of(*shown) : std::string();
+  if (shown != nullptr && identity.empty() && may_log()) {
+    spdlog::warn(fmt::format(
+        "{}: the certificate of {}:{} gives its client no identity; issue one with a subject, a URI or a DNS name",
+        around_.name, peer.address, peer.port));
+  }
+  around_.take(std::move(s), peer, std::move(identity));
 }
 
-void tls_port::hold_back(unique_fd fd, io::peer_name peer) {
-  const auto same =
-      std::count_if(held_.begin(), held_.end(), [&](const auto& one) { return one.second.address == peer.address; });
-  if (same < most_held_of_one && held_.size() < most_held)
-    held_.emplace_back(std::move(fd), std::move(peer));
-  else
-    tell_refusal(peer, "too many handshakes from this address have failed");
-}
-
-void tls_port::begin_held() {
-  for (auto& [fd, peer] : std::exchange(held_, {})) begin_handshake(std::move(fd), std::move(peer));
+/// A client that waits keeps the listener ready, so the loop would spin.
+void tls_port::stop_listening() {
+  if (std::exchange(listening_, false)) loop_.modify(listener_.fd.get(), 0);
 }
 
 void tls_port::listen_again() {
@@ -173,9 +167,7 @@ void tls_port::on_second() {
     if (is_overdue) loop_.unwatch(one.first);
     return is_overdue;
   });
-  bad_callers_.forget_old(loop_.now_ms());
   listen_again();
-  begin_held();
 }
 
 bool tls_port::may_log() {

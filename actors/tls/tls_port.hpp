@@ -7,7 +7,6 @@
 /// Ends    with the object: handshakes that are under way break.
 
 #include <caf/fwd.hpp>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -17,7 +16,6 @@
 
 #include "actors/io/io_thread.hpp"
 #include "actors/io/socket.hpp"
-#include "actors/tls/bad_callers.hpp"
 #include "actors/tls/handshakes.hpp"
 #include "actors/tls/live_certificates.hpp"
 
@@ -27,7 +25,7 @@ class tls_port final : public io::fd_handler {
  public:
   struct surroundings {
     std::string name;  ///< of the port, for the log
-    /// `certificate`: the subject of that which the client has shown; empty: none.
+    /// `certificate`: the identity of the client's certificate; empty: none.
     std::function<void(shaken, io::peer_name, std::string certificate)> take;
     std::function<void(const io::peer_name&, const std::string& why)> refused;
   };
@@ -59,9 +57,8 @@ class tls_port final : public io::fd_handler {
   void begin_handshake(unique_fd, io::peer_name);
   void on_shaken(shaken&);
   void serve(shaken&, const io::peer_name&);
-  void hold_back(unique_fd, io::peer_name);
-  void begin_held();
   void tell_refusal(const io::peer_name&, const std::string& why);
+  void stop_listening();
   void listen_again();
   void on_second();
   bool may_log();
@@ -72,8 +69,6 @@ class tls_port final : public io::fd_handler {
   std::unordered_map<std::uint64_t, caller> callers_;  ///< whose handshake is under way
   std::unordered_map<int, silent_caller> silent_;      ///< adopted, by descriptor
   std::uint64_t last_number_ = 0;
-  bad_callers bad_callers_;
-  std::deque<std::pair<unique_fd, io::peer_name>> held_;  ///< of bad callers: until the next second
   bool listening_ = true;
   std::int64_t log_again_ms_ = 0;
   io::io_thread loop_;

@@ -61,11 +61,11 @@ void client_tls::secure(connection& server, const endpoint& address, tls_use use
   const auto* port = port_for(*this, address);
   auto setup = authorities.empty()
                    ? port->load_node_files(use == tls_use::request || port->is_node_identity_of_sessions)
-                   : tls_setup{io::tls_client_context(authorities, certificate, {})};
+                   : tls_setup{io::tls_client_context(authorities, certificate, key)};
   if (port != nullptr && port->where == address) setup.other_name = port->member_host;
   // No CA need have signed the node's own certificate, so the handshake must not reject it.
   if (setup.node_certificate) SSL_CTX_set_verify(setup.context.get(), SSL_VERIFY_NONE, nullptr);
-  const auto problem = setup.server_problem(server.start_tls(*setup.context).ssl(), address.host);
+  const auto problem = setup.server_problem(server.start_tls(*setup.context, address.host).ssl(), address.host);
   if (!problem.empty()) throw socket_error(problem);
 }
 

@@ -42,7 +42,8 @@ struct configured_port {
 
 struct client_tls {
   std::string authorities{};  ///< the user's PEM file of CA certificates; with it, every connection uses TLS
-  std::string certificate{};  ///< the user's PEM file of a certificate and its key
+  std::string certificate{};  ///< the user's PEM file of a certificate
+  std::string key{};          ///< the PEM file of its key; empty: the key is in `certificate`
   /// An address that is not among them is reached with the files of the first.
   std::vector<configured_port> configured{};
 

@@ -62,11 +62,11 @@ void connection::fail_tls(const std::string& prefix) const {
   throw socket_error(prefix + tls_->trouble(), tls_->was_answered() && !tls_->was_closed() ? EPROTO : 0);
 }
 
-const io::tls_stream& connection::start_tls(SSL_CTX& context) {
+const io::tls_stream& connection::start_tls(SSL_CTX& context, const std::string& host) {
   using step = io::tls_stream::progress;
   auto limit = limit_;
   limit.error = "the TLS handshake timed out: check that this is its TLS port";
-  tls_ = std::make_unique<io::tls_stream>(context, fd(), io::tls_stream::side::dials);
+  tls_ = std::make_unique<io::tls_stream>(context, fd(), io::tls_stream::side::dials, host);
   for (auto next = tls_->shake_hands(); next != step::done; next = tls_->shake_hands()) {
     if (next == step::failed) fail_tls("the TLS handshake failed: ");
     await_socket(fd(), next == step::wants_read ? POLLIN : POLLOUT, limit);

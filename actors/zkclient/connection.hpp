@@ -31,8 +31,8 @@ class connection {
 
   connection(unique_fd connected, wait_limit);
 
-  /// The caller checks whom the certificate is for.
-  const io::tls_stream& start_tls(SSL_CTX&);
+  /// Sends `host` as the server name. The caller checks whom the certificate is for.
+  const io::tls_stream& start_tls(SSL_CTX&, const std::string& host);
   void send(std::string_view);
   /// Returns 0 if the other end has closed the connection.
   std::size_t receive(char* to, std::size_t size);

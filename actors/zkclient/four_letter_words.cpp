@@ -31,7 +31,7 @@ std::string converse(connection& server, const word_port& port, const std::strin
 
 /// A server without a quorum closes a session's connection too, but it answers a four-letter word, if only to refuse it.
 bool serves_only_tls(const endpoint& where) try {
-  // After a failed handshake, a node delays the next one by a second.
+  // After failed handshakes, a node of release 0.9 or earlier delays the next one by a second.
   constexpr int timeout_ms = 3000;
   constexpr std::size_t max_answer_bytes = 64 << 10;
   constexpr char alert_record = 0x15;
@@ -40,7 +40,7 @@ bool serves_only_tls(const endpoint& where) try {
   const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   if (!context) return false;
   connection server(connect_to(resolve_host(where.host, where.port), timeout_ms), {timeout_ms, "timed out"});
-  server.start_tls(*context);
+  server.start_tls(*context, where.host);
   return true;
 } catch (const socket_error& e) {
   return e.number == EPROTO;

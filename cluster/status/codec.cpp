@@ -330,6 +330,28 @@ void read_load(wire::NodeReport::Reader from, node_report& to) {
   for (const auto one : limited(from.getMemories())) to.memories.list.push_back({one.getNode(), one.getBytes()});
 }
 
+constexpr std::int64_t year_10000_s = 253'402'300'800;
+
+void write(wire::TlsReport::Builder to, const tls_report& from) {
+  to.setNeededCa(from.needed_ca.c_str());
+  to.setOtherCa(from.other_ca.c_str());
+  to.setOtherCaExpiresS(from.other_ca_expires_s);
+  to.setOtherCaWasUsed(from.other_ca_was_used);
+  to.setCrlFile(from.crl_file.c_str());
+  to.setCrlNextUpdateS(from.crl_next_update_s);
+  to.setExpiringClients(from.expiring_clients);
+}
+
+tls_report read(wire::TlsReport::Reader from) {
+  return {.needed_ca = read_text(from.getNeededCa()),
+          .other_ca = read_text(from.getOtherCa()),
+          .other_ca_expires_s = std::min(read_amount(from.getOtherCaExpiresS()), year_10000_s),
+          .other_ca_was_used = from.getOtherCaWasUsed(),
+          .crl_file = read_text(from.getCrlFile()),
+          .crl_next_update_s = std::min(read_amount(from.getCrlNextUpdateS()), year_10000_s),
+          .expiring_clients = from.getExpiringClients()};
+}
+
 void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setId(from.id);
   to.setRelease(from.release.c_str());
@@ -359,13 +381,13 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setCertificateExpiresS(from.certificate_expires_s);
   to.setCertificateWarningFromS(from.certificate_warning_from_s);
   to.setWarnedCertificateExpiresS(from.warned_certificate_expires_s);
+  if (from.certificate_expires_s != 0) write(to.initTls(), from.tls);
   if (from.extensions) write_extensions(to, *from.extensions);
   if (from.low_disk) write(to.initLowDisk(), *from.low_disk);
   if (from.backups) write(to.initBackups(), *from.backups);
 }
 
 node_report read(wire::NodeReport::Reader from) {
-  constexpr std::int64_t year_10000_s = 253'402'300'800;
   node_report to;
   to.id = from.getId();
   to.release = read_text(from.getRelease());
@@ -394,6 +416,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.certificate_expires_s = std::min(read_amount(from.getCertificateExpiresS()), year_10000_s);
   to.certificate_warning_from_s = std::min(read_amount(from.getCertificateWarningFromS()), year_10000_s);
   to.warned_certificate_expires_s = std::min(read_amount(from.getWarnedCertificateExpiresS()), year_10000_s);
+  to.tls = read(from.getTls());
   if (from.hasExtensions()) to.extensions = read(from.getExtensions());
   if (from.hasLowDisk()) to.low_disk = read(from.getLowDisk());
   if (from.hasBackups()) to.backups = read(from.getBackups());

@@ -12,6 +12,7 @@
 #include "cluster/members/membership.hpp"
 #include "cluster/status/disk_usage.hpp"
 #include "cluster/status/restart_report.hpp"
+#include "cluster/status/tls_report.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "schema/epoch_chain.hpp"
 #include "schema/levels.hpp"
@@ -171,6 +172,7 @@ struct node_report {
   /// When the first warning about an expiry begins, which depends on the certificate's lifetime. Releases up to 0.8 send 0.
   std::int64_t certificate_warning_from_s = 0;
   std::int64_t warned_certificate_expires_s = 0;  ///< the expiry that this warning is about
+  tls_report tls{};
 
   std::optional<backup::status> backups{};  ///< nothing: it lacks the key `backup`
 

@@ -59,11 +59,21 @@ std::string renewal_command(const std::string& file) {
   return "troupe certs --dir=" + shell_word(file.substr(0, name_at)) + " " + shell_word(name);
 }
 
+std::string expiry_text(std::int64_t left_ms) {
+  return left_ms > 0 ? " expires in " + duration_text(left_ms) : " expired " + duration_text(-left_ms) + " ago";
+}
+
 finding expiring_certificate(const node_report& report, const node_commands& node, std::int64_t left_ms) {
-  finding found{
-      "certificate-expiring", left_ms > 0 ? severity::warning : severity::critical, report.id,
-      "a certificate of " + node_text(report.id) +
-          (left_ms > 0 ? " expires in " + duration_text(left_ms) : " expired " + duration_text(-left_ms) + " ago")};
+  finding found{"certificate-expiring", left_ms > 0 ? severity::warning : severity::critical, report.id,
+                "a certificate of " + node_text(report.id) + expiry_text(left_ms)};
+  if (!report.tls.needed_ca.empty()) {
+    found.summary += ": " + report.tls.needed_ca;
+    found.remedies.push_back(
+        {"Put the renewed CA certificate into that file, or rotate the CA. The node loads the file without a restart.",
+         "",
+         {action::renew_certificate, {report.id}}});
+    return found;
+  }
   std::vector<std::string> commands;
   commands.reserve(report.deployed.issued_certificates.size());
   for (const auto& file : report.deployed.issued_certificates) commands.push_back(renewal_command(file));
@@ -72,6 +82,55 @@ finding expiring_certificate(const node_report& report, const node_commands& nod
        commands.empty() ? "troupe certs --dir=CA_DIR NAME" : node.on_node(joined(commands, " && ")),
        {action::renew_certificate, {report.id}}});
   return found;
+}
+
+finding expiring_ca(const node_report& report, std::int64_t now_ms) {
+  const auto& tls = report.tls;
+  finding found{"ca-expiring", tls.other_ca_was_used ? severity::warning : severity::info, report.id,
+                node_text(report.id) + " trusts " + tls.other_ca + ", which" +
+                    expiry_text(tls.other_ca_expires_s * 1000 - now_ms) + "; " +
+                    (tls.other_ca_was_used ? "clients or peers have" : "no client or peer has") +
+                    " used that CA since the node started"};
+  found.remedies.push_back(
+      {"Give the remaining users of that CA certificates of another CA, and then remove it from "
+       "the file. The node's own certificate does not depend on it.",
+       "",
+       {action::decide}});
+  return found;
+}
+
+finding outdated_revocation_list(const node_report& report, std::int64_t now_ms) {
+  finding found{"revocation-list-outdated", severity::warning, report.id,
+                "a revocation list in " + report.tls.crl_file + " on " + node_text(report.id) +
+                    " was due for an update " + duration_text(now_ms - report.tls.crl_next_update_s * 1000) +
+                    " ago; the node still applies it, but admits certificates that were revoked later"};
+  found.remedies.push_back(
+      {"Put the current list of the CA into that file. The node loads it without a restart.", "", {action::decide}});
+  return found;
+}
+
+finding expiring_client_certificates(const node_report& report, const node_commands& node) {
+  const auto count = report.tls.expiring_clients;
+  finding found{"client-certificates-expiring", severity::info, report.id,
+                node_text(report.id) + " has " + std::to_string(count) +
+                    (count == 1 ? " client connection" : " client connections") +
+                    " whose certificate expires soon or has expired"};
+  found.remedies.push_back(
+      {"Renew those certificates, unless that happens automatically. `troupe top` shows their names to a superuser.",
+       node.for_http_port("top"),
+       {action::decide}});
+  return found;
+}
+
+void diagnose_tls(const node_report& report, const node_commands& node, std::int64_t now_ms,
+                  std::vector<finding>& out) {
+  if (const auto left_ms = certificate_left_ms(report, now_ms))
+    out.push_back(expiring_certificate(report, node, *left_ms));
+  const auto& tls = report.tls;
+  if (!tls.other_ca.empty()) out.push_back(expiring_ca(report, now_ms));
+  if (tls.crl_next_update_s != 0 && tls.crl_next_update_s * 1000 < now_ms)
+    out.push_back(outdated_revocation_list(report, now_ms));
+  if (tls.expiring_clients != 0) out.push_back(expiring_client_certificates(report, node));
 }
 
 }  // namespace
@@ -106,8 +165,7 @@ void diagnose_resources(const ensemble_view& view, std::vector<finding>& out) {
     if (report.health.disk_speed == health::state::critical) out.push_back(slow_disk(view, report));
     if (report.checkpoint_stalled) out.push_back(stalled_checkpoint(view, report));
     if (!report.checkpoint_stalled && report.checkpoint_percent != 0) out.push_back(running_checkpoint(report));
-    if (const auto left_ms = certificate_left_ms(report, view.now_ms))
-      out.push_back(expiring_certificate(report, node, *left_ms));
+    diagnose_tls(report, node, view.now_ms, out);
   }
 }
 

@@ -2,10 +2,12 @@
 
 #include <doctest/doctest.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <cerrno>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -97,20 +99,26 @@ struct framed_connection {
 
 }  // namespace
 
-TEST_CASE("each frame ends a TLS record, also after the tail of a large frame") {
+TEST_CASE("the frames of a batch share TLS records, except for the last one") {
   framed_connection c;
-  std::string sent;
-  for (const std::size_t size : {std::size_t{20}, std::size_t{4}, max_record_bytes, max_record_bytes + 1,
-                                 std::size_t{30}, 2 * max_record_bytes + 7, std::size_t{40}})
-    sent += frame_of_size(size);
+  for (int i = 0; i < 31; ++i) c.out.tail() += frame_of_size(100);
+  c.out.tail() += frame_of_size(40);
+  c.transfer();
+  c.out.tail() = frame_of_size(20);
+  c.transfer();
+  CHECK(c.records == record_sizes{3100, 40, 20});
+}
+
+TEST_CASE("the last frame does not join the TLS record of a large frame's tail") {
+  framed_connection c;
+  const auto sent = frame_of_size(20) + frame_of_size(2 * max_record_bytes + 7) + frame_of_size(40);
   c.out.tail() = sent;
   c.transfer();
   CHECK(c.received == sent);
-  CHECK(c.records ==
-        record_sizes{20, 4, max_record_bytes, max_record_bytes, 1, 30, max_record_bytes, max_record_bytes, 7, 40});
+  CHECK(c.records == record_sizes{max_record_bytes, max_record_bytes, 27, 40});
 }
 
-TEST_CASE("a header and its shared body share a TLS record, which the next frame does not join") {
+TEST_CASE("a header and its shared body share a TLS record, which the last frame does not join") {
   framed_connection c;
   const auto large = frame_of_size(max_record_bytes + 100);
   c.out.tail() = frame_of_size(10) + large.substr(0, 20);
@@ -118,7 +126,16 @@ TEST_CASE("a header and its shared body share a TLS record, which the next frame
   c.out.tail() = frame_of_size(30);
   c.transfer();
   CHECK(c.received == frame_of_size(10) + large + frame_of_size(30));
-  CHECK(c.records == record_sizes{10, max_record_bytes, 100, 30});
+  CHECK(c.records == record_sizes{max_record_bytes, 110, 30});
+}
+
+TEST_CASE("a batch may end inside the length of a frame") {
+  framed_connection c;
+  const auto sent = frame_of_size(troupe::io::max_batch_bytes - 2) + frame_of_size(10) + frame_of_size(30);
+  c.out.tail() = sent;
+  c.transfer();
+  CHECK(c.received == sent);
+  CHECK(c.records == record_sizes{max_record_bytes, max_record_bytes, 8, 30});
 }
 
 TEST_CASE("one system call sends the TLS records of many frames") {
@@ -132,21 +149,34 @@ TEST_CASE("one system call sends the TLS records of many frames") {
   CHECK(size == static_cast<ssize_t>(c.server->bytes_sent() - before));
 }
 
-TEST_CASE("the TLS records are the same if the socket accepts only a part of a batch") {
+TEST_CASE("a client that reads one frame whenever its socket is readable gets all frames, also from a full socket") {
+  const auto seed = std::random_device()();
+  CAPTURE(seed);
+  std::mt19937 random(seed);
   framed_connection c;
+  SSL_set_read_ahead(c.client->ssl(), 0);  // as in kazoo and the C client
   const int small_buffer = 4096;
   REQUIRE(::setsockopt(c.server_fd.get(), SOL_SOCKET, SO_SNDBUF, &small_buffer, sizeof small_buffer) == 0);
-  std::string sent;
-  record_sizes expected;
-  for (std::size_t size = 4; size < 3 * max_record_bytes; size += 997) {
-    sent += frame_of_size(size);
-    c.out.tail() += frame_of_size(size);
-    expected.insert(expected.end(), size / max_record_bytes, max_record_bytes);
-    expected.push_back(size % max_record_bytes);
+  int blocked = 0;
+  for (int round = 0; round < 200; ++round) {
+    std::vector<std::string> frames(1 + random() % 12);
+    for (auto& frame : frames) {
+      frame = frame_of_size(4 + random() % (random() % 4 == 0 ? 3 * max_record_bytes : 200));
+      c.out.tail() += frame;
+    }
+    for (const auto& expected : frames) {
+      std::string frame(expected.size(), '\0');
+      for (std::size_t size = 0; size < frame.size();) {
+        if (c.out.size() != 0 && !c.write_batch()) ++blocked;
+        pollfd socket{c.client_fd.get(), POLLIN, 0};
+        REQUIRE(::poll(&socket, 1, 0) == 1);
+        std::size_t got = 0;
+        if (SSL_read_ex(c.client->ssl(), frame.data() + size, frame.size() - size, &got) == 1) size += got;
+      }
+      REQUIRE(frame == expected);
+    }
   }
-  CHECK(c.transfer() > 10);
-  CHECK(c.received == sent);
-  CHECK(c.records == expected);
+  CHECK(blocked > 10);
 }
 
 TEST_CASE("a client that negotiates small TLS records gets all bytes of a frame") {

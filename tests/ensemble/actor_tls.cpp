@@ -2,6 +2,9 @@
 /// with ca.pem, app.pem and foreign.pem.
 
 #include <doctest/doctest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <cstdlib>
@@ -67,4 +70,24 @@ TEST_CASE("a client that does not ask for the name is content with the signature
   blocking_client zk(
       at("localhost", {.authorities = file("ca.pem"), .certificate = file("app.pem"), .checks_names = false}));
   zk.ensure_path("/any-name");
+}
+
+TEST_CASE("a client sends the name that it dials, by which an ingress routes it") {
+  const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  REQUIRE(::bind(listener, reinterpret_cast<sockaddr*>(&address), size) == 0);
+  REQUIRE(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  REQUIRE(::listen(listener, 1) == 0);
+  auto o = at("localhost", {.authorities = file("ca.pem")});
+  o.nodes = {"localhost:" + std::to_string(ntohs(address.sin_port))};
+  const blocking_client zk(std::move(o));
+  const int caller = ::accept(listener, nullptr, nullptr);
+  std::string hello(4096, '\0');
+  CHECK(::recv(caller, hello.data(), hello.size(), 0) > 0);
+  CHECK(hello.find("localhost") != std::string::npos);
+  ::close(caller);
+  ::close(listener);
 }

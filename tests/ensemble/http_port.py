@@ -94,7 +94,8 @@ class HttpPort(harness.EnsembleTest):
         known |= {"troupe_mirror_" + name for name in ("active", "in_sync", "in_doubt", "digest_differs", "zookeeper_is_back")}  # of nodes with the key `mirror`
         known.add("troupe_request_type_timeouts_total")  # of nodes that have request types: these do
         # Of nodes that speak TLS: tools/certificates.py.
-        known |= {"troupe_certificate_days_left", "troupe_certificate_expiring", "troupe_handshakes_refused_total"}
+        known |= {"troupe_certificate_days_left", "troupe_certificate_expiring", "troupe_handshakes_refused_total",
+                  "troupe_client_certificates_expiring"}
         known.add("troupe_finding")  # while there is one: findings.py
         with open(SOURCE + "/monitoring/alerts.yml") as f:
             expressions = re.findall(r"(?m)^\s+expr: (.*)$", f.read())

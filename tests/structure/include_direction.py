@@ -57,7 +57,7 @@ ALLOWED = {
     "actors/core": "cluster/* persistence/store persistence/log persistence/checkpoint actors actors/io actors/admin actors/gateway "
                    "actors/mirror/protocol",
     "actors/audit": "cluster/commit actors/io",
-    "actors/gateway": "cluster/* actors actors/io actors/admin",
+    "actors/gateway": "cluster/* actors actors/io actors/tls actors/admin",
     "actors/peer": "cluster/* actors actors/io actors/tls actors/admin",
     "actors/config": "cluster/* persistence/store persistence/directory actors/io actors/tls actors/audit actors/admin actors/gateway "
                      "actors/peer actors/kerberos",

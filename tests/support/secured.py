@@ -27,8 +27,8 @@ def convert(folder, form):
         openssl("x509", "-in", pem, "-out", folder / "node.crt")
         openssl("pkey", "-in", pem, "-out", folder / "node.key")
         own = {"certificate": '"node.crt"', "key": '"node.key"'}
-        metrics = {"metrics-certificate": '"metrics.pem"'}  # That port has no setting for a separate key.
-        pem.rename(folder / "metrics.pem")
+        metrics = {"metrics-" + key: value for key, value in own.items()}
+        pem.unlink()
     else:
         openssl("pkcs12", "-export", "-in", pem, "-out", folder / "node.p12", "-passout", "pass:" + STORE_PASSWORD)
         (folder / "node.password").touch(0o600)

@@ -1,11 +1,12 @@
 """kazoo and ZooKeeper's C client over TLS, with the traffic that makes a server send several frames at once.
 
-Both clients read one frame and then wait for their socket, so they stall if a TLS record continues past the end of a frame.
+Both clients read one frame and then wait for their socket, so they stall if OpenSSL holds the last frame and the socket is empty.
 `exercise_kazoo` and `exercise_c_client` create their znodes at `path`, whose parent must exist, and raise AssertionError on a stall.
 """
 import ctypes
 import os
 import queue
+import select
 import ssl
 from typing import Any, Optional
 
@@ -15,12 +16,14 @@ from processes import PATIENCE_S
 
 # The large reply needs several records, and its last record has room for the next frame.
 VALUES = {"small": b"s" * 10, "large": b"l" * 100_000}
-PIPELINE = ["small"] * 50 + ["large", "small"] * 5
+# Its replies are more than the buffers of a socket hold, and it ends with frames that share a record.
+PIPELINE = ["small"] * 50 + ["large", "small"] * 100 + ["small"] * 50
 WATCHED_WRITES = 5
+STALL_S = 5  # shorter than the pause between two pings, whose reply would end a stall
 
 
 class _StallDetector(SequentialThreadingHandler):
-    """Counts how often kazoo waits for its socket although OpenSSL holds decrypted bytes. It ends each such wait, so a test fails fast."""
+    """Counts how often kazoo waits in vain for its socket although OpenSSL holds decrypted bytes. It ends each such wait."""
 
     stalls = 0
 
@@ -28,7 +31,8 @@ class _StallDetector(SequentialThreadingHandler):
         holding = [reader for reader in readers if isinstance(reader, ssl.SSLSocket) and reader.pending()]
         if not holding:
             return super().select(readers, *more)
-        self.stalls += 1
+        if self.stalls or not select.select(holding, [], [], STALL_S)[0]:
+            self.stalls += 1
         return holding, [], []
 
 
@@ -51,7 +55,7 @@ def exercise_kazoo(hosts: str, path: str, **options: Any) -> None:
         reads = [client.get_async(f"{path}/{name}") for name in PIPELINE]
         write.get(timeout=PATIENCE_S)
         assert [read.get(timeout=PATIENCE_S)[0] for read in reads] == [VALUES[name] for name in PIPELINE]
-        assert detector.stalls == 0, f"kazoo stalled {detector.stalls} times, because a TLS record held more than one frame"
+        assert detector.stalls == 0, f"kazoo stalled {detector.stalls} times, because the last frame shared its TLS record"
     finally:
         client.stop()
         client.close()

@@ -3,7 +3,6 @@ import os
 import re
 import shutil
 import socket
-import ssl
 import stat
 import subprocess
 import unittest
@@ -11,78 +10,9 @@ import urllib.request
 
 import harness
 from aged_certificates import reissue
-from single_node import SingleNodeTest
+from certificate_case import CA, LEAF, PASSWORD, CertificateTest
 
-PASSWORD = "change it"
-CA = ("-addext", "basicConstraints=critical,CA:TRUE")
-LEAF = ("-addext", "basicConstraints=critical,CA:FALSE", "-addext", "subjectAltName=IP:127.0.0.1")
-EC = ("ec", "-pkeyopt", "ec_paramgen_curve:prime256v1")
 needs_keytool = unittest.skipUnless(shutil.which("keytool"), "needs keytool")
-
-
-@unittest.skipUnless(shutil.which("openssl"), "needs openssl")
-class CertificateTest(SingleNodeTest):
-    def setUp(self):
-        super().setUp()
-        self.secure, self.http = self.port + 1, self.port + 2
-        self.make("root", None, CA)
-        self.make("issuing", "root", CA)
-        self.make("node", "issuing")
-        self.make("app", "issuing")
-
-    def tool(self, *words):
-        done = subprocess.run(words, cwd=self.dir, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    def keytool(self, *words):
-        self.tool("keytool", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", *words, "-noprompt")
-
-    def join(self, name, *parts):
-        self.write("".join((self.dir / part).read_text() for part in parts), name + ".new").replace(self.dir / name)
-
-    def make(self, name, issuer, extensions=LEAF, days=60, key=EC):
-        """NAME.crt, NAME.key, and NAME.pem with both."""
-        signed = ("-CA", issuer + ".crt", "-CAkey", issuer + ".key") if issuer else ()
-        self.tool("openssl", "req", "-x509", "-newkey", *key, "-nodes", "-days", str(days), "-subj", "/CN=" + name,
-                  "-keyout", name + ".key", "-out", name + ".crt", *signed, *extensions)
-        self.join(name + ".pem", name + ".crt", name + ".key")
-
-    def pkcs12(self, name, *more, file=None, password=PASSWORD):
-        self.tool("openssl", "pkcs12", "-export", "-in", name + ".pem", "-certfile", "issuing.crt", "-name", name,
-                  "-passout", "pass:" + password, "-out", file or name + ".p12", *more)
-
-    def with_tls(self, certificate, more=""):
-        return f'secure-client-port = {self.secure}\ntls-certificate = "{certificate}"\n{more}'
-
-    def context(self, trusts="issuing.crt", shows=None):
-        context = ssl.create_default_context(cafile=self.dir / trusts)
-        context.verify_flags = ssl.VERIFY_X509_PARTIAL_CHAIN
-        if shows:
-            context.load_cert_chain(self.dir / shows)
-        return context
-
-    def served_by(self, **options):
-        """The common name of the node's certificate, or None if the node refuses the client."""
-        try:
-            with self.context(**options).wrap_socket(self.connect(self.secure), server_hostname="127.0.0.1") as caller:
-                name = caller.getpeercert()["subject"][0][0][1]
-                caller.sendall(b"ruok")
-                return name if caller.recv(4) == b"imok" else None
-        except (ssl.SSLError, ConnectionError):
-            return None
-
-    def page(self, scheme="http"):
-        return harness.Metrics.at_url(f"{scheme}://127.0.0.1:{self.http}/metrics", self.context())
-
-    def start_pair(self, settings):
-        """Two voters, which have a leader only if their link works."""
-        members = ", ".join(f'{{id = {n}, address = "127.0.0.1:{self.port + 1 + n}"}}' for n in (1, 2))
-        for n in 1, 2:
-            conf = self.write(f'[troupe]\nid = {n}\ndata-dir = "data{n}"\nballast = false\nclient-port = {self.port + n - 1}\n'
-                              f'members = [{members}]\n{settings}', f"node{n}.conf")
-            self.spawn("--new", f"--config-file={conf}")
-        self.wait_for_line("is up, with TLS")
-        self.wait_for_line("leads epoch")
 
 
 class KeyStores(CertificateTest):
@@ -242,8 +172,8 @@ class Trust(CertificateTest):
         self.start_pair('peer-tls-certificate = "link.pem"\npeer-tls-ca = "issuing.crt"')
         self.log.assert_lacks("fails verification")
         self.make("stranger", "root")
-        self.make("server", "issuing", (*LEAF, "-addext", "extendedKeyUsage=serverAuth"))
-        for name, why in ("stranger", "unable to get local issuer"), ("server", "certificate purpose"):
+        self.make("client", "issuing", (*LEAF, "-addext", "extendedKeyUsage=clientAuth"))
+        for name, why in ("stranger", "unable to get local issuer"), ("client", "certificate purpose"):
             self.join("link.pem", name + ".pem")
             self.log.wait_for(re.compile("warning .*'peer-tls-certificate' fails verification .*" + why))
 

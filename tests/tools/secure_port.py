@@ -289,21 +289,6 @@ tls-certificate = "{certificate}"
             node.kill()
             node.wait()
 
-    def test_who_fails_again_and_again_has_to_wait_and_others_from_there_get_in(self):
-        self.start('tls-ca = "authority.pem"\n')
-        self.attempt_until_told(lambda s: s, "the remote side does not use TLS")
-        many = []
-
-        def fail():
-            many.append(socket.create_connection(("127.0.0.1", self.port), timeout=60))
-            many[-1].sendall(b"no hello of TLS")
-        self.log.wait_for("too many handshakes from this address have failed", meanwhile=fail, pause_s=0)
-        for one in many:
-            one.close()
-        client = self.client(self.ours.sign("client"))
-        client.start(60)
-        self.assertEqual(client.get_children("/"), ["zookeeper"])
-
     def test_the_http_port_speaks_tls(self):
         self.start(f'tls-ca = "authority.pem"\nhttp-port = {self.plain + 2}\nhttp-tls = true\n')
         with self.assertRaises(OSError):

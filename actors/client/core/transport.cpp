@@ -150,7 +150,8 @@ void transport::begin_tls() {
   const auto& files = *settings_.given.tls;
   try {
     const auto context = io::tls_client_context(files.authorities, files.certificate, files.key);
-    secured_ = std::make_unique<io::tls_stream>(*context, fd_.get(), io::tls_stream::side::dials);
+    secured_ =
+        std::make_unique<io::tls_stream>(*context, fd_.get(), io::tls_stream::side::dials, settings_.nodes[node_].host);
   } catch (const std::runtime_error& e) {
     return lost(e.what());
   }

@@ -13,6 +13,7 @@
 #include "actors/kerberos/acceptor.hpp"
 #include "actors/node/check/own_ports.hpp"
 #include "actors/tls/live_certificates.hpp"
+#include "actors/tls/trust.hpp"
 #include "persistence/directory/directory_state.hpp"
 
 namespace troupe::actors {
@@ -60,7 +61,7 @@ void add_once(std::vector<std::string>& errors, std::string error) {
 void check_certificates(const node_config& config, std::vector<std::string>& errors) {
   for (const auto& [files, who] : key_stores_of(config)) {
     try {
-      tls::load(files, who);
+      add_once(errors, tls::trust_of(*tls::load(files, who).context).own_revocation);
     } catch (const std::exception& e) {
       add_once(errors, e.what());
     }

@@ -94,7 +94,7 @@ class probe {
   }
 
   void start_tls(zkclient::connection& connection, SSL_CTX& context, peer::handshake& state) try {
-    const auto& secured = connection.start_tls(context);
+    const auto& secured = connection.start_tls(context, to_.host);
     state.is_certificate_for = [&secured](const std::string& host) { return secured.is_for(host); };
     state.certificate_names = secured.names_of_other_end();
   } catch (const zkclient::socket_error& e) {

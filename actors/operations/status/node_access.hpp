@@ -18,7 +18,8 @@ struct http_port {
   endpoint where{};  ///< port 0: the node has none
   bool tls = false;
   std::string authorities{};  ///< PEM file of CA certificates; empty: those that this machine trusts
-  std::string certificate{};  ///< PEM file of the client's certificate and key; may be empty
+  std::string certificate{};  ///< PEM file of the client's certificate; may be empty
+  std::string key{};          ///< PEM file of its key; empty: the key is in `certificate`
   std::string problem{};      ///< why the port cannot be asked; empty: it can
   std::string member_host{};  ///< the node's host in `members`, which its certificate may name in place of `where`
   /// Replaces `authorities`, for a node whose configuration the command has read.

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/bundle.hpp"
+#include "base/pem_text.hpp"
 #include "base/printable.hpp"
 #include "persistence/store/file_io.hpp"
 
@@ -90,6 +91,17 @@ class curl_transfer : public http_transfer {
     if (ca_file.empty()) return;
     set(CURLOPT_CAINFO, ca_file.c_str());
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    if (request.ca_file.empty() || !request.url.starts_with("https://")) return;
+    // libcurl would skip the indented blocks of a file that it reads itself.
+    auto text = read_ca_file(ca_file);
+    curl_blob blob{text.data(), text.size(), CURL_BLOB_COPY};
+    set(CURLOPT_CAINFO_BLOB, &blob);
+  }
+
+  static std::string read_ca_file(const std::string& file) try {
+    return read_pem_file(file);
+  } catch (const std::runtime_error& e) {
+    throw storage_error(std::string(e.what()) + "; check `s3-ca` and AWS_CA_BUNDLE");
   }
 
   template <class Value>

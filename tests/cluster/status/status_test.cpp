@@ -781,6 +781,18 @@ TEST_CASE("a certificate draws a warning from the time that its node reports, an
   CHECK(s.first().level == severity::critical);
 }
 
+TEST_CASE("an expired CA that the node does not need is named, and is a warning only if it was used") {
+  scene s;
+  auto& tls = s.report(1).tls;
+  tls.other_ca = "the CA certificate 'CN=old' in ca.pem";
+  tls.other_ca_expires_s = today_s - day_s;
+  CHECK(s.ids() == names{"ca-expiring"});
+  CHECK(s.first().level == severity::info);
+  CHECK(s.first().summary.find("'CN=old' in ca.pem, which expired") != std::string::npos);
+  tls.other_ca_was_used = true;
+  CHECK(s.first().level == severity::warning);
+}
+
 TEST_CASE("a member that is down is reported if the tree fills its memory") {
   scene s;
   s.stop(2);

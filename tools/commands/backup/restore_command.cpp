@@ -344,7 +344,7 @@ run_command add_restore(CLI::App& app) {
   group_options(*command, "Other ways to name the ensemble",
                 {"--server", "--dir", "--set", "--property", "--as-started"});
   group_options(*command, "Logging in, for --path",
-                {"--auth", "--sasl", "--kerberos", "--jaas", "--tls-ca", "--tls-certificate"});
+                {"--auth", "--sasl", "--kerberos", "--jaas", "--tls-ca", "--tls-certificate", "--tls-key"});
   add_directory_options(*command, *options);
   shorten_help(*command, {"--to-time", "--to-zxid", "--replace", "--into", "--drill"});
   return [options] { return restore_command(*options); };

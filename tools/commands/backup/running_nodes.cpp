@@ -54,7 +54,7 @@ running_nodes::answer running_nodes::ask(const call& one, bool with_tls) const t
   auto socket = zkclient::connect_to(resolve_host(one.address.host, one.address.port), file_.link_timeout_ms / 2);
   zkclient::connection node(std::move(socket), {file_.link_timeout_ms, "no answer within peer-timeout"});
   if (with_tls) {
-    const auto& secured = node.start_tls(*tls_);
+    const auto& secured = node.start_tls(*tls_, one.address.host);
     if (file_.link_verifies_names && one.order.to != file_.id && !secured.is_for(one.address.host))
       return {.problem = "its certificate is for " + secured.names_of_other_end()};
   }

@@ -193,6 +193,7 @@ std::vector<http_port> find_http_ports(const ensemble_options& options, const st
   for (auto& port : found) {
     port.authorities = options.tls.authorities;
     port.certificate = options.tls.certificate;
+    port.key = options.tls.key;
   }
   return found;
 }

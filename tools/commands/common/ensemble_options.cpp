@@ -89,9 +89,15 @@ void ensemble_options::add_to(CLI::App& command) {
   command.add_option("--tls-ca,--tls-authorities", tls.authorities, "uses TLS, and trusts these CA certificates")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_CA");
-  command.add_option("--tls-certificate", tls.certificate, "the client certificate, with its key")
+  command
+      .add_option("--tls-certificate", tls.certificate,
+                  "the client certificate, with its key unless --tls-key is given")
       ->type_name("FILE")
       ->envname("TROUPE_TLS_CERTIFICATE");
+  command.add_option("--tls-key", tls.key, "the key of the client certificate, if it is in a separate file")
+      ->type_name("FILE")
+      ->envname("TROUPE_TLS_KEY")
+      ->needs("--tls-certificate");
   command.add_flag("--node-tls", uses_node_tls, "uses TLS at --server, with the files of the configured node")
       ->needs("--server");
 }

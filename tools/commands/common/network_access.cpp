@@ -9,6 +9,7 @@
 #include "base/bundle.hpp"
 #include "base/clock.hpp"
 #include "base/nesting.hpp"
+#include "base/pem_text.hpp"
 #include "cluster/status/ensemble_status.hpp"
 #include "tools/commands/common/node_certificates.hpp"
 
@@ -71,6 +72,28 @@ int check_https_server(void* state, char*, char*, int, int) {
   return check.problem.empty() ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
+/// libcurl would skip the indented blocks of a file that it reads itself.
+void set_pem_option(CURL* curl, CURLoption option, const std::string& file) {
+  auto text = read_pem_file(file);
+  curl_blob blob{text.data(), text.size(), CURL_BLOB_COPY};
+  if (const auto error = curl_easy_setopt(curl, option, &blob); error != CURLE_OK)
+    throw std::runtime_error(file + ": " + curl_easy_strerror(error));
+}
+
+/// Throws std::runtime_error, which names the file.
+void set_tls_files(CURL* curl, const http_port& port) {
+  if (!port.certificate.empty()) {
+    io::tls_client_context(port.authorities, port.certificate, port.key);  // libcurl's errors do not name the file.
+    set_pem_option(curl, CURLOPT_SSLCERT_BLOB, port.certificate);
+    set_pem_option(curl, CURLOPT_SSLKEY_BLOB, port.key.empty() ? port.certificate : port.key);
+  }
+  const auto ca_file = ca_file_or_default(port.authorities);
+  if (ca_file.empty()) return;
+  set_pem_option(curl, CURLOPT_CAINFO_BLOB, ca_file);
+  curl_easy_setopt(curl, CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+  curl_easy_setopt(curl, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+}
+
 /// Returns why there is no answer, or an empty string.
 std::string http_get(const std::string& url, const http_port& port, const std::string& login, std::string& answer) {
   const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(), curl_easy_cleanup);
@@ -80,11 +103,11 @@ std::string http_get(const std::string& url, const http_port& port, const std::s
   curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, http_timeout_s);
   curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, append_to_answer);
   curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &answer);
-  if (!port.certificate.empty()) curl_easy_setopt(curl.get(), CURLOPT_SSLCERT, port.certificate.c_str());
   if (!login.empty()) curl_easy_setopt(curl.get(), CURLOPT_USERPWD, login.c_str());
-  if (const auto ca_file = ca_file_or_default(port.authorities); !ca_file.empty()) {
-    curl_easy_setopt(curl.get(), CURLOPT_CAINFO, ca_file.c_str());
-    curl_easy_setopt(curl.get(), CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  try {
+    if (port.tls) set_tls_files(curl.get(), port);
+  } catch (const std::runtime_error& e) {
+    return e.what();
   }
   https_check check{curl.get(), port};
   // libcurl's own check knows only the dialed name, which is enough for an address that the user has typed.
@@ -126,8 +149,9 @@ word_port tls_port_of(const node_config& config, zkclient::client_tls given) {
   const auto where = on_this_machine({config.secure_client_address, config.secure_client_port});
   zkclient::configured_port port{where, member_host_of(config)};
   if (given.authorities.empty())
-    port.load_node_files = [files = config.tls, own = given.certificate](bool presents_node_certificate) {
-      return tls_setup_of_node(files, own, presents_node_certificate);
+    port.load_node_files = [files = config.tls, certificate = given.certificate,
+                            key = given.key](bool presents_node_certificate) {
+      return tls_setup_of_node(files, certificate, key, presents_node_certificate);
     };
   // With a separate key, sessions of earlier releases presented no certificate. They keep that identity, unless the port needs one.
   port.is_node_identity_of_sessions =
@@ -138,7 +162,7 @@ word_port tls_port_of(const node_config& config, zkclient::client_tls given) {
 
 http_port http_port_of(const node_config& config, const zkclient::client_tls& given) {
   http_port port{on_this_machine({config.http_address, config.http_port}), config.http_tls, given.authorities,
-                 given.certificate};
+                 given.certificate, given.key};
   port.member_host = member_host_of(config);
   if (given.authorities.empty())
     port.load_node_files = [files = config.http_tls_settings()] { return https_setup_of_node(files); };
@@ -160,7 +184,7 @@ std::string get_json(const http_port& node, const std::string& target, const std
 
 zkclient::word_result network_access::exchange(const endpoint& address, const std::string& word) const {
   constexpr std::size_t max_word_answer_bytes = 1 << 20;
-  // After failed handshakes a node delays the next ones by a second. Giving up sooner would count as another failure.
+  // After failed handshakes, a node of release 0.9 or earlier delays the next ones by a second.
   constexpr int handshake_ms = 2000;
   auto port = ports_.empty() ? word_port{address} : word_port{address, ports_.front().tls};
   if (const auto known = std::ranges::find(ports_, address, &word_port::where); known != ports_.end()) port = *known;

@@ -37,6 +37,7 @@ std::vector<tls::certificate_ptr> readable_authorities(const tls::settings& file
 /// The context has the node's certificate and key, and no trusted CAs yet.
 std::shared_ptr<SSL_CTX> context_with_node_key(tls::settings files) {
   files.of_clients = tls::demand::none;
+  files.revocation_lists.clear();  // An unreadable list must not keep a command from reporting that fault.
   return tls::load(files, tls::other_end::node).context;
 }
 
@@ -55,9 +56,10 @@ void trust_node(zkclient::tls_setup& setup, const tls::settings& files) {
 }  // namespace
 
 zkclient::tls_setup tls_setup_of_node(const tls::settings& files, const std::string& own_certificate,
-                                      bool presents_node_certificate) try {
+                                      const std::string& own_key, bool presents_node_certificate) try {
   const bool is_node = own_certificate.empty() && presents_node_certificate;
-  zkclient::tls_setup setup{is_node ? context_with_node_key(files) : io::tls_client_context({}, own_certificate, {})};
+  zkclient::tls_setup setup{is_node ? context_with_node_key(files)
+                                    : io::tls_client_context({}, own_certificate, own_key)};
   // A session sends logins, so the public CAs of this machine must not vouch for a node.
   auto* const empty_store = X509_STORE_new();
   if (empty_store == nullptr) throw std::bad_alloc();

@@ -7,10 +7,10 @@
 namespace troupe::tools {
 
 /// For client ports and actor ports. It trusts the node's own certificate, the CAs of its chain, and its tls-ca. It presents
-/// `own_certificate`, which the user has given, or else the node's certificate if the caller asks for that.
+/// `own_certificate` with `own_key`, which the user has given, or else the node's certificate if the caller asks for that.
 /// Throws zkclient::socket_error.
 zkclient::tls_setup tls_setup_of_node(const tls::settings&, const std::string& own_certificate,
-                                      bool presents_node_certificate);
+                                      const std::string& own_key, bool presents_node_certificate);
 
 /// For an HTTP port, at which the node's certificate is never presented. It also trusts this machine's CAs, so that a user who
 /// cannot read the node's files can still ask a port that has a public certificate.

@@ -331,6 +331,9 @@ CLI::Option* add_zookeeper_options(CLI::App& command, ensemble_options& to) {
                   "the client certificate for ZooKeeper, with its key")
       ->type_name("FILE")
       ->needs("--zookeeper-tls-ca");
+  command.add_option("--zookeeper-tls-key", to.tls.key, "the key of that certificate, if it is in a separate file")
+      ->type_name("FILE")
+      ->needs("--zookeeper-tls-certificate");
   return servers;
 }
 

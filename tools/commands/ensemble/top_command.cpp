@@ -6,7 +6,9 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "base/clock.hpp"
 #include "base/printable.hpp"
+#include "cluster/status/wording.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/json_output.hpp"
@@ -40,12 +42,24 @@ void print_tenants(const nlohmann::json& tenants) {
   }
 }
 
+void print_certificates(const nlohmann::json& certificates) {
+  if (certificates.empty()) return;
+  std::cout << fmt::format("{:>12} {:>12}  {}\n", "EXPIRES IN", "CONNECTIONS", "CERTIFICATE");
+  for (const auto& one : certificates) {
+    const auto left_ms = one.at("expires_ms").get<std::int64_t>() - system_clock_ms();
+    std::cout << fmt::format("{:>12} {:>12}  {}\n", left_ms > 0 ? status::duration_text(left_ms) : "expired",
+                             one.at("connections").get<std::uint64_t>(),
+                             printable(one.at("identity").get<std::string>()));
+  }
+}
+
 void print_top(const nlohmann::json& top) {
   std::cout << fmt::format("node {}, last {:.0f} s\n", top.at("node").get<int>(),
                            top.at("span_ms").get<double>() / 1e3);
   print_usage("CLIENT", "address", top.at("clients"));
   print_usage("PATH", "path", top.at("paths"));
   if (top.contains("tenants") && !top.at("tenants").empty()) print_tenants(top.at("tenants"));
+  if (top.contains("expiring_certificates")) print_certificates(top.at("expiring_certificates"));
   std::cout << "\n";
 }
 

@@ -19,6 +19,7 @@
 #include <cstring>
 #include <fstream>
 #include <iostream>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <sstream>
@@ -33,6 +34,7 @@
 #include "actors/extension/crash_trap.hpp"
 #include "actors/extension/quarantine.hpp"
 #include "actors/http/server.hpp"
+#include "actors/io/descriptor_limits.hpp"
 #include "actors/kerberos/environment.hpp"
 #include "actors/node/check/own_certificate.hpp"
 #include "actors/node/check/own_files.hpp"
@@ -63,7 +65,9 @@ struct node_options {
 
 constexpr std::size_t log_queue_lines = 8192;
 /// Descriptors that are neither connections of clients nor of peers: databases, handshakes, the I/O thread, some to spare.
-constexpr rlim_t other_descriptors = 128;
+constexpr rlim_t other_descriptors = 192;
+/// That part of them which no connection of a client may ever have, for the files that the node opens while it runs.
+constexpr rlim_t reserved_descriptors = 64;
 
 /// From here on SIGTERM and SIGINT wait for the node's own handling, in every thread that is started later.
 void hold_signals() {
@@ -104,8 +108,12 @@ void fit_connections(node_config& config) {
   ::getrlimit(RLIMIT_NOFILE, &files);
   const rlim_t for_http = std::min<rlim_t>(http::max_descriptors(config), files.rlim_cur / 8);
   const rlim_t other = other_descriptors + config.members.size() + for_http;
+  const auto all = std::min<rlim_t>(files.rlim_cur, std::numeric_limits<int>::max());
+  const auto unreserved = all - std::min<rlim_t>(reserved_descriptors + config.members.size(), all / 4);
+  io::set_descriptor_limit(io::descriptor_user::http, static_cast<int>(unreserved));
+  io::set_descriptor_limit(io::descriptor_user::clients, static_cast<int>(unreserved - for_http));
   const std::size_t ports = config.serves_actors() ? 2 : 1;
-  const std::size_t most = (files.rlim_cur > 2 * other ? files.rlim_cur - other : other) / ports;
+  const std::size_t most = std::max<rlim_t>(all - std::min(other, all), all / 4) / ports;
   if (config.max_connections <= most) return;
   spdlog::info(fmt::format("max-connections is {}, lowered to {} by the limit of open files ({}, see `ulimit -n`)",
                            config.max_connections, most, files.rlim_cur));

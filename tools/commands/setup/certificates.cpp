@@ -11,12 +11,14 @@
 #include <memory>
 #include <stdexcept>
 
+#include "actors/io/tls_names.hpp"
 #include "base/hex.hpp"
-#include "base/plain_text.hpp"
+#include "base/pem_text.hpp"
 #include "base/secret_file.hpp"
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/revocation.hpp"
 
 namespace troupe::tools::setup {
 
@@ -73,7 +75,7 @@ signer signer_of(const ca_files& ca) {
 }
 
 std::string read_pem(const std::filesystem::path& file) try {
-  return plain_text(read_secret_file(file));
+  return read_pem_file(file);
 } catch (const std::runtime_error& error) {
   throw usage_error(error.what());
 }
@@ -85,16 +87,6 @@ void extend(X509* to, X509* by, int what, const std::string& value) {
   auto* extension = X509V3_EXT_conf_nid(nullptr, &context, what, value.c_str());
   require(extension != nullptr && X509_add_ext(to, extension, -1) == 1, value);
   X509_EXTENSION_free(extension);
-}
-
-/// A common name has at most 64 characters. It is a client's identity, so a longer name ends in its hash to stay unique.
-std::string common_name(const std::string& name) {
-  constexpr std::size_t longest = 64;
-  if (name.size() <= longest) return name;
-  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
-  require(EVP_Digest(name.data(), name.size(), hash.data(), nullptr, EVP_sha256(), nullptr) == 1, "SHA-256 failed");
-  const auto suffix = "-" + bytes_to_hex({reinterpret_cast<const char*>(hash.data()), 12});
-  return name.substr(0, longest - suffix.size()) + suffix;
 }
 
 /// Each CA has a unique name, so that an old and a new CA can be trusted together.
@@ -135,7 +127,10 @@ signer make(const std::vector<std::string>& names, int days, private_key key, co
   if (by != nullptr) {
     extend(own, issuer, NID_authority_key_identifier, "keyid,issuer");
     extend(own, issuer, NID_ext_key_usage, "serverAuth,clientAuth");
-    const auto typed = [](const std::string& one) { return (is_ip_address(one) ? "IP:" : "DNS:") + one; };
+    const auto typed = [](const std::string& one) {
+      const auto name = io::server_name_of(one);  // without a trailing dot
+      return is_ip_address(one) ? "IP:" + one : "DNS:" + (name.empty() ? one : name);
+    };
     extend(own, issuer, NID_subject_alt_name, joined(names, ",", typed));
   }
   require(X509_sign(own, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()) != 0,
@@ -151,6 +146,15 @@ bool is_ip_address(const std::string& name) {
          ::inet_pton(AF_INET6, name.c_str(), ignored.data()) == 1;
 }
 
+std::string common_name(const std::string& name) {
+  constexpr std::size_t longest = 64;
+  if (name.size() <= longest) return name;
+  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
+  require(EVP_Digest(name.data(), name.size(), hash.data(), nullptr, EVP_sha256(), nullptr) == 1, "SHA-256 failed");
+  const auto suffix = "-" + bytes_to_hex({reinterpret_cast<const char*>(hash.data()), 12});
+  return name.substr(0, longest - suffix.size()) + suffix;
+}
+
 void check_days(const std::string& command, int days) {
   if (days < 1 || days > ca_days) throw usage_error(command + ": --days takes 1 to " + std::to_string(ca_days));
 }
@@ -163,7 +167,11 @@ ca_files read_or_create_ca(const std::filesystem::path& directory) {
     write_file(key_file, pem_of(made.key.get()), secret_mode);
     write_file(certificate_file, pem_of(made.own.get()), public_mode);
   }
-  ca_files ca{read_pem(certificate_file), read_pem(key_file)};
+  return read_ca(directory);
+}
+
+ca_files read_ca(const std::filesystem::path& directory) {
+  ca_files ca{directory, read_pem(directory / "ca.pem"), read_pem(directory / "ca.key")};
   const auto found = signer_of(ca);
   if (!found.own || !found.key || X509_check_private_key(found.own.get(), found.key.get()) != 1)
     throw usage_error(directory.string() +
@@ -174,12 +182,16 @@ ca_files read_or_create_ca(const std::filesystem::path& directory) {
 
 void write_certificate(const std::filesystem::path& file, const ca_files& ca, const std::vector<std::string>& names,
                        int days, existing_key existing) {
-  const bool keeps_key = existing == existing_key::keep && std::filesystem::exists(file);
+  const bool exists = std::filesystem::exists(file);
+  const auto former = exists ? read_secret_file(file) : std::string();
+  const bool keeps_key = existing == existing_key::keep && exists && !is_revoked(ca, former);
   auto key = keeps_key ? key_in(read_pem(file)) : new_key();
   if (keeps_key && !key)
     throw usage_error(file.string() + " has no readable private key: restore the file, or delete it to get a new key");
   const auto issuer = signer_of(ca);
   const auto made = make(names, days, std::move(key), &issuer);
+  record_issued(ca, former);  // An earlier release has not recorded it.
+  record_issued(ca, pem_of(made.own.get()));
   write_file(file, pem_of(made.own.get()) + pem_of(made.key.get()), secret_mode);
 }
 

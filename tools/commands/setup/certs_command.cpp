@@ -1,12 +1,17 @@
 /// `troupe certs`: a CA, and its certificates for nodes and clients.
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <iostream>
 #include <memory>
 
+#include "base/printable.hpp"
+#include "cluster/status/commands.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/init_plan.hpp"
+#include "tools/commands/setup/revocation.hpp"
 
 namespace troupe::tools {
 
@@ -16,6 +21,7 @@ struct certs_options {
   std::filesystem::path directory;
   std::vector<std::string> names;
   int days = setup::default_days;
+  bool revokes = false;
 };
 
 void check_names(const std::vector<std::string>& names) {
@@ -29,7 +35,31 @@ void check_names(const std::vector<std::string>& names) {
   }
 }
 
+int revoke_certificates(const certs_options& o) {
+  const auto ca = setup::read_ca(o.directory);
+  std::vector<std::filesystem::path> files;
+  for (const auto& one : setup::revoke(ca, o.names)) {
+    std::cout << (one.was_listed ? "Already revoked: " : "Revoked: ") << printable(one.subject) << ", serial number "
+              << one.serial << "\n";
+    files.insert(files.end(), one.files.begin(), one.files.end());
+  }
+  std::ranges::sort(files);
+  for (const auto& file : files) std::cout << "Do not use " << printable(file.string()) << " any more.\n";
+  const auto directory = status::shell_word(o.directory.string());
+  std::cout << "\nThe revocation list is " << (o.directory / setup::revocation_file).string()
+            << ". It has no effect until the nodes have it.\n";
+  if (std::filesystem::exists(o.directory / setup::members_file)) {
+    std::cout << "Run `troupe init --dir=" << directory << "`, and the lines that it prints. It adds the list to the "
+              << "nodes' files,\nand gives new keys to revoked nodes, admin and app.\n";
+  } else {
+    std::cout << "Copy it to each node, name it in `tls-crl`, and reload. First replace a revoked certificate that a "
+              << "node uses;\n`troupe certs --dir=" << directory << " NAME` issues one with a new key.\n";
+  }
+  return std::cout.flush() ? 0 : 1;
+}
+
 int certs_command(const certs_options& o) {
+  if (o.revokes) return revoke_certificates(o);
   check_names(o.names);
   setup::check_days("certs", o.days);
   setup::ensure_directory(o.directory, setup::private_directory_mode);
@@ -50,13 +80,19 @@ run_command add_certs(CLI::App& app) {
   auto* command =
       app.add_subcommand("certs",
                          "Issues TLS certificates for nodes and clients. The first run creates a CA in the directory.\n"
-                         "To renew a certificate, run the command again with its name.");
+                         "To renew a certificate, run the command again with its name. --revoke revokes certificates.");
   command
       ->add_option("--dir", options->directory,
                    "directory for NAME.pem (certificate and key) and the CA's ca.pem and ca.key")
       ->type_name("DIR")
       ->required();
   command->add_option("--days", options->days, "validity of the certificates in days (default: 365)")->type_name("N");
+  command
+      ->add_flag(
+          "--revoke", options->revokes,
+          "adds all certificates of each NAME to the revocation list DIR/ca.crl; the path of a file in place of a "
+          "NAME revokes only the certificates with that file's key")
+      ->excludes("--days");
   command->add_option("name", options->names, "host names or IP addresses of nodes, or names of clients")
       ->type_name("NAME")
       ->required();

@@ -16,6 +16,7 @@
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_plan.hpp"
+#include "tools/commands/setup/revocation.hpp"
 #include "tools/commands/setup/secured_ensemble.hpp"
 
 namespace troupe::tools::setup {
@@ -38,7 +39,8 @@ std::optional<std::string> text_if_present(const std::filesystem::path& file) {
 
 init_plan plan_in_directory(const init_request& request) {
   return plan_init(
-      request, {text_if_present(request.directory / settings_file), text_if_present(request.directory / members_file)});
+      request, {text_if_present(request.directory / settings_file), text_if_present(request.directory / members_file),
+                std::filesystem::exists(request.directory / revocation_file)});
 }
 
 /// A new CA or secret would cut a machine off from the others, and a new key would make the backups unreadable.
@@ -76,6 +78,10 @@ void write_plan(const std::filesystem::path& directory, const init_plan& plan, i
     checksums += checksum_line(bytes, "/etc/troupe/" + secret.file_name);
   }
   write_file(directory / checksums_file, checksums, secret_mode);
+  if (std::filesystem::exists(directory / revocation_file)) {
+    const auto list = read_secret_file(directory / revocation_file);
+    for (const auto& one : plan.machines) write_file(one.directory / revocation_file, list, public_mode);
+  }
   for (const auto& one : plan.machines) write_file(one.directory / "node.conf", one.node_conf, public_mode);
   if (!plan.prometheus_job.empty()) write_file(directory / "prometheus.yml", plan.prometheus_job, public_mode);
   // These two files come last: once they exist, a later run refuses to create a missing secret.

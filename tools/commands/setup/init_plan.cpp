@@ -12,6 +12,7 @@
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/certificates.hpp"
+#include "tools/commands/setup/revocation.hpp"
 #include "tools/commands/setup/secured_ensemble.hpp"
 
 namespace troupe::tools::setup {
@@ -29,7 +30,7 @@ const std::string backup_key_file = "backup.key";
 /// A host becomes a part of paths, certificates and shell commands, so only the characters of host names are allowed.
 std::string checked_host(const std::string& given, const std::string& place) {
   auto host = lower_case(given);
-  const bool is_name = !host.empty() && host.front() != '-' && host.front() != '.' && host.back() != '.' &&
+  const bool is_name = !host.empty() && host.front() != '-' && host.front() != '.' && !host.ends_with("..") &&
                        host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_") == std::string::npos;
   if (!is_name && !is_ip_address(host))
     throw usage_error(place + ": '" + printable(given) +
@@ -230,11 +231,15 @@ init_plan plan_init(const init_request& request, const earlier_run& earlier) {
   if (uses_backup_key(plan.config)) plan.secrets.push_back({backup_key_file, !had_backup_key});
   plan.peer_port = plan.config.peer_address ? plan.config.peer_address->port : default_peer_port;
   const auto members = members_setting(plan.machines, plan.peer_port);
+  // Nodes of release 0.9 refuse this key, so it appears only with the first revocation.
+  const auto revocation = earlier.has_revocation_list && !has_key(plan.settings, "tls-crl")
+                              ? "tls-crl = " + troupe::quoted(revocation_file) + "\n"
+                              : "";
   for (auto& one : plan.machines) {
     one.directory = request.directory / "nodes" / one.host;
-    one.node_conf = "; Written by `troupe init`. The next installation replaces this file, so make changes in " +
-                    settings_file + ".\n" +
-                    with_lines(plan.settings, "id = " + std::to_string(one.id) + "\n" + members + "\n", file);
+    one.node_conf =
+        "; Written by `troupe init`. The next installation replaces this file, so make changes in " + settings_file +
+        ".\n" + with_lines(plan.settings, "id = " + std::to_string(one.id) + "\n" + members + "\n" + revocation, file);
   }
   plan.prometheus_job = prometheus_job(plan);
   return plan;

@@ -4,6 +4,7 @@
 ///   DIR/common.conf     the settings of all nodes; the user may edit it
 ///   DIR/members         a line "ID HOST" for each machine; the user may edit it
 ///   DIR/ca.pem, ca.key, admin.pem, app.pem, peer-secret, backup.key
+///   DIR/issued.crt, ca.crl    see revocation.hpp
 ///   DIR/prometheus.yml
 ///   DIR/nodes/HOST/     what belongs into /etc/troupe on that machine; made from the files above by every run
 
@@ -30,6 +31,7 @@ struct init_request {
 struct earlier_run {
   std::optional<std::string> settings;
   std::optional<std::string> members;
+  bool has_revocation_list = false;  ///< of `troupe certs --revoke`
 };
 
 struct machine {
