@@ -416,7 +416,7 @@ TEST_CASE("the log has the total of the dropped messages, and a stop reports wha
   CHECK(report.dropped_messages == 1);
   CHECK_FALSE(report.is_lossless());
   CHECK(own.has_logged("(51 so far): the proxy has ended before it reached an actor"));
-  CHECK(own.has_logged("the stop has dropped 1 messages"));
+  CHECK(own.has_logged("messages dropped during the stop: 1;"));
 }
 
 TEST_CASE("a worker reaches a caller by the caller's path, after the singleton between them has stopped") {

@@ -194,6 +194,7 @@ class Containers(secured.SecuredTest):
         print(f"reached again after {time.monotonic() - restored_at:.1f} s")
         self.stop(customer)
         self.assertEqual(set(self.check_ends(customer)), {"replied", "unknown"})
+        self.assertIn("middleman.connection-timeout", customer.lines("error")[0])
         handled = [id for _, id, _ in server.lines("handled")]
         self.assertEqual(len(handled), len(set(handled)))
 

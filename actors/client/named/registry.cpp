@@ -185,8 +185,8 @@ struct registry::implementation {
   void log_losses(const stop_report& result) const {
     const auto log = log_for("registry");
     if (result.dropped_messages != 0)
-      log("the stop has dropped " + std::to_string(result.dropped_messages) +
-          " messages; the lines of the proxies have the reasons");
+      log("messages dropped during the stop: " + std::to_string(result.dropped_messages) +
+          "; the lines of the proxies have the reasons");
     std::string names;
     for (const auto& name : result.unconfirmed) append_item(names, ", ", name);
     if (!names.empty())
