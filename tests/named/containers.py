@@ -49,6 +49,10 @@ def ip(arguments):
     subprocess.run(["ip", *arguments.split()], check=True)
 
 
+def output_of(command):
+    return subprocess.check_output(command.split(), text=True)
+
+
 class Containers(secured.SecuredTest):
     size = 1
 
@@ -87,8 +91,11 @@ class Containers(secured.SecuredTest):
             ip(f"link set {tap} master {master} up")
         hub = os.path.join(self.directory, bridge)
         self.run_until_end("vde_switch", "--hub", "--tap", near, "--sock", hub)
-        wait_until(lambda: os.path.exists(hub + "/ctl"), "the hub listens")
+        # The hub's socket exists before it listens, and wirefilter exits if it is refused.
+        wait_until(lambda: hub + "/ctl" in output_of("ss --listening --unix"), "the hub listens")
         self.run_until_end("wirefilter", "-v", f"{hub}:tap://{far}", "-d", str(DELAY_MS), "-b", "12500000")
+        for tap in near, far:
+            wait_until(lambda: "state forwarding" in output_of(f"bridge link show dev {tap}"), f"the link {tap} is up")
         return bridge
 
     def run_until_end(self, *command):
