@@ -96,7 +96,7 @@ constexpr key_row all_rows[] = {
 
     // ---- refused
     {"ssl.crl ssl.ocsp ssl.quorum.crl ssl.quorum.ocsp", file_or_flag, refused,
-     "Troupe does not check online whether a certificate was revoked; remove the key, and name a file of revocation lists with `--set=tls-crl=FILE`"},
+     "Troupe does not check whether a certificate was revoked, except against the lists in a file; remove the key, and name that file with `--set=tls-crl=FILE`"},
     {"ssl.clientHostnameVerification", file_or_flag, refused,
      "Troupe does not compare a client's certificate with its address; remove the key to run without that check"},
     {"ssl.context.supplier.class ssl.quorum.context.supplier.class", file_or_flag, refused,

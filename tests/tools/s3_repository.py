@@ -106,9 +106,13 @@ class OverTls(S3Test):
             return done.returncode, done.stderr
 
         self.assertEqual(listing()[0], 0)
+        indented = self.dir / "indented.pem"
+        indented.write_text("".join("  " + line for line in self.s3.ca.read_text().splitlines(keepends=True)))
+        self.assertEqual(listing(AWS_CA_BUNDLE=str(indented))[0], 0)
         for (code, err), words in ((listing(AWS_SECRET_ACCESS_KEY="wrong"), "check the credentials"),
                                    (listing(AWS_ACCESS_KEY_ID=""), "no credentials for S3"),
                                    (listing(AWS_CA_BUNDLE=""), "check s3-ca"),
+                                   (listing(AWS_CA_BUNDLE=str(self.dir / "missing.pem")), "missing.pem: cannot be read"),
                                    (listing("s3://missing/troupe"), "create the bucket")):
             self.assertEqual(code, 1, err)
             self.assertIn(words, err)
