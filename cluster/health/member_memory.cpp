@@ -27,11 +27,10 @@ bool cannot_hold(std::uint64_t memory_bytes, const tree_size& tree) {
          used + copies_of_received_value * tree.oversized_value_bytes > memory_bytes;
 }
 
-}  // namespace
-
-node_health estimate_health(std::uint64_t memory_bytes, const tree_size& tree) {
+/// `measured_working_bytes`: what a running node needs beside this tree and the least overhead.
+node_health estimate_with(std::uint64_t memory_bytes, const tree_size& tree, std::uint64_t measured_working_bytes) {
   const memory_use use{.tree = tree.bytes,
-                       .buffers = std::min(tree.bytes / 2, most_working_bytes),
+                       .buffers = std::min({tree.bytes / 2, most_working_bytes, measured_working_bytes}),
                        .oversized_value = tree.oversized_value_bytes};
   const auto allowed = memory_budget(memory_bytes).update(use);
   return {.memory = allowed.level,
@@ -39,6 +38,18 @@ node_health estimate_health(std::uint64_t memory_bytes, const tree_size& tree) {
           .memory_limit_bytes = memory_bytes,
           .tree_limit_bytes = allowed.tree_bytes,
           .tree = tree};
+}
+
+}  // namespace
+
+node_health estimate_health(std::uint64_t memory_bytes, const tree_size& tree) {
+  return estimate_with(memory_bytes, tree, unlimited);
+}
+
+node_health estimate_health_like(std::uint64_t memory_bytes, const node_health& running) {
+  const auto least_bytes = running.tree.bytes + memory_budget::least_overhead_bytes;
+  const bool is_measured = running.memory_used_bytes >= least_bytes;
+  return estimate_with(memory_bytes, running.tree, is_measured ? running.memory_used_bytes - least_bytes : unlimited);
 }
 
 std::uint64_t tree_ceiling_bytes(const node_health& voter) {
@@ -114,7 +125,7 @@ std::vector<member_estimate> member_memories::smaller_than(const node_health& ow
   for (const auto& one : list) {
     const bool is_smaller = own.memory_limit_bytes == 0 || one.bytes < own.memory_limit_bytes;
     if (is_smaller && !is_outgrown(one.node, own.tree, members))
-      smaller.push_back({one.node, estimate_health(one.bytes, own.tree)});
+      smaller.push_back({one.node, estimate_health_like(one.bytes, own)});
   }
   return smaller;
 }

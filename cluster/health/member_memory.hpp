@@ -12,6 +12,9 @@ namespace troupe::health {
 
 /// The health of a node that has no clients, and holds this tree.
 node_health estimate_health(std::uint64_t memory_bytes, const tree_size&);
+/// The same for the tree of a running node, assuming no more working memory than that node needs. A higher guess would let the mere
+/// stop of a voter lower the limit on the tree.
+node_health estimate_health_like(std::uint64_t memory_bytes, const node_health& running);
 
 /// The largest tree that the reserve for ephemeral znodes may cause on this voter. Each leader begins with a full reserve, so
 /// this is what limits the growth over many elections.

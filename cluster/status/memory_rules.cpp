@@ -38,7 +38,7 @@ finding low_memory(const ensemble_view& view, const node_report& report) {
 std::optional<finding> low_memory_while_down(const ensemble_view& view, const node_report& leader, node_id id) {
   const auto memory_bytes = leader.memories.of(id);
   if (memory_bytes == 0 || memory_bytes >= leader.health.memory_limit_bytes) return std::nullopt;
-  const auto estimate = health::estimate_health(memory_bytes, leader.health.tree);
+  const auto estimate = health::estimate_health_like(memory_bytes, leader.health);
   const bool can_return = !is_outgrown(view, id);
   if (can_return && (!view.members.votes(id) || estimate.memory == health::state::ok)) return std::nullopt;
   finding found{"memory-low", can_return ? severity_of(estimate.memory) : severity::warning, id,

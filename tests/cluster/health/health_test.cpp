@@ -224,6 +224,23 @@ TEST_CASE_FIXTURE(three_voters, "a smaller voter limits the tree also while it i
   CHECK(limits_without_ceiling() == write_limits{false, 3000 * mib, 1});
 }
 
+TEST_CASE_FIXTURE(three_voters, "the stop of a smaller voter that uses as much memory as the leader keeps the limit") {
+  const auto running = [](std::uint64_t memory_bytes) {
+    const auto allowed = memory_budget(memory_bytes).update({.tree = 200 * mib, .buffers = 2 * mib});
+    return node_health{.memory_used_bytes = allowed.used_bytes,
+                       .memory_limit_bytes = memory_bytes,
+                       .tree_limit_bytes = allowed.tree_bytes,
+                       .tree = {200 * mib}};
+  };
+  now.of_leader = running(4000 * mib);
+  now.memories.list = {{1, 4000 * mib}, {2, 4000 * mib}, {3, 250 * mib}};
+  follower(3).health = running(250 * mib);
+  const auto before = limits_without_ceiling();
+  CHECK(before == write_limits{false, 207 * mib, 3});
+  now.followers.pop_back();
+  CHECK(limits_without_ceiling() == before);
+}
+
 TEST_CASE_FIXTURE(three_voters, "the newest figure of a node's memory counts, while it is a member or connected") {
   member_memories stale;
   CHECK(stale.report(3, 30, 1));
