@@ -228,7 +228,7 @@ class Quorum(FindingTest):
         finding = self.wait_for_finding("no-quorum", "peer-secret")
         e.configure(2, {"peer-secret": e.setting(1, "peer-secret")})
         e.kill(2)
-        self.assertIn("the same peer TLS settings, secret and ensemble id", finding["remedies"][0]["text"])
+        self.assertIn("matching certificates, CA certificates and peer secrets", finding["remedies"][0]["text"])
         self.run_remedy(self.wait_for_finding("no-quorum", "it is not running"), "Start node 2")
         self.wait_until_gone("no-quorum")
 

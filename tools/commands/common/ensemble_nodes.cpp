@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "actors/config/listen_addresses.hpp"
 #include "actors/node/container.hpp"
@@ -15,6 +16,7 @@
 #include "persistence/directory/pause.hpp"
 #include "persistence/directory/start_progress.hpp"
 #include "persistence/store/disk_space.hpp"
+#include "tools/commands/commands.hpp"
 #include "tools/commands/common/network_access.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
@@ -123,6 +125,16 @@ operations::surveyed_ensemble survey_directory(const ensemble_options& options, 
   return operations::survey({described, first.ensemble, first.membership(), wants_restart_checks}, access);
 }
 
+/// The status that was read from the node's process does not show why this command cannot use the client port. A command that
+/// repeats its survey reports each cause once.
+void report_silent_port(const endpoint& port, network_access& access) {
+  static std::string reported;
+  const auto problem = access.problem_of(port);
+  if (std::exchange(reported, problem) != problem && !problem.empty())
+    complain("the status comes from the node's process, because its client port " + port.text() +
+             " does not answer: " + problem);
+}
+
 operations::surveyed_ensemble survey_configured_node(const ensemble_options& options, bool wants_restart_checks) {
   const auto config = with_known_addresses(config_of(options.node));
   auto members = config.membership();
@@ -135,8 +147,15 @@ operations::surveyed_ensemble survey_configured_node(const ensemble_options& opt
   const auto port = port_of(config, options.tls);
   auto node = describe_node(config, port, options);
   node.deployed = deployment_of(options.node, config);
+  bool has_read_process = false;
+  node.read_local_status = [&] {
+    has_read_process = true;
+    return local_status_of(config.data_dir);
+  };
   network_access access({port});
-  return operations::survey({{node}, config.ensemble, members, wants_restart_checks}, access);
+  auto surveyed = operations::survey({{node}, config.ensemble, members, wants_restart_checks}, access);
+  if (has_read_process && surveyed.now.view.self == config.id) report_silent_port(port.where, access);
+  return surveyed;
 }
 
 std::vector<http_port> named_http_ports(const ensemble_options& options) {
