@@ -113,6 +113,7 @@ inline constexpr level_row level_table[] = {
     {"ElectionSender.peers", 1},
     {"AckEpoch.resumeZxid", 1},
     {"AckEpoch.resumeIndex", 1},
+    {"AckEpoch.forbidsBootstrap", 1},
     {"Pong.receiving", 1},
     {"Zab.progress", 6},
     {"Zab.confirmed", 6},

@@ -129,6 +129,7 @@ struct AckEpoch {
   votersDigest @7 :UInt32;     # of the voters, weights and groups that the speaker goes by; 0: it does not say
   resumeZxid @8 :Int64;        # the speaker has a part of this leader's checkpoint at this zxid; 0: it has none
   resumeIndex @9 :UInt32;      # the first chunk that it lacks
+  forbidsBootstrap @10 :Bool;  # the speaker's auto-bootstrap is off
 }
 
 struct SnapChunk {

@@ -13,6 +13,7 @@
 
 #include "base/assertion.hpp"
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "cluster/zab/leader.hpp"
 #include "cluster/zab/learner.hpp"
 
@@ -82,10 +83,11 @@ void report_waiting(discovery_verdict verdict, const discovery_quorum& facts, ef
                             ", and another node lists different voters. Give all nodes the same `members`");
       break;
     case discovery_verdict::bootstrap_not_allowed:
-      fx.warnings.emplace_back(
-          "waiting to be called by an existing ensemble: no voter has data, and auto-bootstrap is false. If all data "
-          "is "
-          "lost, run `troupe restore`. Only to bootstrap a new ensemble with an empty tree, create an empty file `new` "
+      fx.warnings.push_back(
+          "waiting to be called by an existing ensemble: no voter has data, and auto-bootstrap is false on " +
+          joined(facts.bootstrap_opponents(), ", ", [](node_id id) { return "node " + std::to_string(id); }) +
+          ". If ZooKeeper's data is there, import it. If all data is lost, run `troupe restore`. Only to bootstrap a "
+          "new ensemble with an empty tree, create an empty file `new` "
           "in each data directory and restart the nodes");
       break;
     case discovery_verdict::waits_for_callers:
@@ -176,7 +178,8 @@ void leader::on_ack_epoch(learner_progress& learner, const ack_epoch& answer, st
       .promised_to_us = !answer.repeated || answer.lost,
       .marked_new = answer.is_new && reached == 0,
       .lacks_announced_members = answer.lacks_announced_members,
-      .lists_other_voters = answer.voters_digest != 0 && answer.voters_digest != self_.ensemble().voters_digest()};
+      .lists_other_voters = answer.voters_digest != 0 && answer.voters_digest != self_.ensemble().voters_digest(),
+      .forbids_bootstrap = answer.forbids_bootstrap};
   learner.progress_ms = now_ms;
   if (learner.answer.data == voter_data::outdated)
     fx.log.push_back("node " + std::to_string(learner.id) + " runs on older data: its log ends at " +
@@ -295,7 +298,7 @@ void learner::send_ack_epoch(effects& fx) {
   self_.send(leader_, epoch_,
              ack_epoch{self_.current_epoch, self_.log.last(), promised_before_ || lost, lost && !promised_before_,
                        self_.is_new(), self_.copied, self_.members.lacks_announced(), self_.ensemble().voters_digest(),
-                       resumable()},
+                       resumable(), !self_.settings.auto_bootstrap},
              fx);
 }
 

@@ -61,7 +61,7 @@ discovery_verdict bootstrap_verdict(const discovery_quorum& facts, const answers
     if (facts.leader.marked_new || (has_history(facts.leader) && !facts.log_is_empty)) return every_voter;
     const auto is_accounted_for = [](const auto& answer) { return answer.marked_new || has_history(answer); };
     if (std::ranges::all_of(present, is_accounted_for)) return every_voter;  // An interrupted bootstrap goes on.
-    if (!facts.auto_bootstrap) return bootstrap_not_allowed;
+    if (!facts.bootstrap_opponents().empty()) return bootstrap_not_allowed;
     return facts.callers_awaited ? every_voter : waits_for_callers;
   }
   const auto marked = ids_of(present, [](const auto& answer) { return answer.marked_new; });
@@ -94,6 +94,14 @@ discovery_verdict verdict_of(const discovery_quorum& facts, const answers& prese
 
 bool could_have_committed_alone(const membership& members, const std::vector<node_id>& voters) {
   return membership{members.members}.quorum(voters) || membership{members.former}.quorum(voters);
+}
+
+std::vector<node_id> discovery_quorum::bootstrap_opponents() const {
+  // The operator has agreed to the bootstrap for each node that is marked new.
+  auto ids = ids_of(voters, [](const auto& answer) { return answer.forbids_bootstrap && !answer.marked_new; });
+  if (!auto_bootstrap) ids.push_back(leader.id);
+  std::ranges::sort(ids);
+  return ids;
 }
 
 bool discovery_quorum::spares_witnesses(const discovery_answer& voter) const {

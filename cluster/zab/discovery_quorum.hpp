@@ -34,6 +34,8 @@ struct discovery_answer {
   bool lists_other_voters = false;
   /// The node was wiped, and has copied data since, but the ensemble has not bound its new directory yet.
   bool began_empty = false;
+  /// The node's auto-bootstrap is off. It may be waiting for data, such as that of ZooKeeper.
+  bool forbids_bootstrap = false;
 };
 
 enum class discovery_verdict : std::uint8_t {
@@ -50,7 +52,7 @@ enum class discovery_verdict : std::uint8_t {
   ensemble_exists,       ///< A node outside of this quorum has announced a history that the leader lacks.
   members_differ,        ///< The nodes that would bootstrap an ensemble disagree about its voters.
   waits_for_callers,     ///< Members of an existing ensemble may still call.
-  bootstrap_not_allowed  ///< auto-bootstrap is off, and the node is not marked new.
+  bootstrap_not_allowed  ///< auto-bootstrap is off on a voter that is not marked new.
 };
 
 constexpr bool enters_epoch(discovery_verdict verdict) { return verdict <= discovery_verdict::new_voters; }
@@ -68,12 +70,14 @@ struct discovery_quorum {
   bool log_is_empty = false;
   /// The leader has listened for long enough that running members of an existing ensemble would have called.
   bool callers_awaited = true;
-  bool auto_bootstrap = true;
-  bool is_moving = false;  ///< member_history::is_moving
+  bool auto_bootstrap = true;  ///< of the leader
+  bool is_moving = false;      ///< member_history::is_moving
   /// The leader has only just started, and is still dialing a member that an operator may have recovered meanwhile.
   bool may_be_fenced = false;
 
   discovery_verdict verdict() const;
+  /// The voters that forbid an automatic bootstrap, including the leader.
+  std::vector<node_id> bootstrap_opponents() const;
   /// For a verdict that enters the epoch: whether this voter may count without a round of witnesses (synchronization.cpp). Answers
   /// can be older than the voter's loss of data, so only voters for whom no witnesses could be found are spared.
   bool spares_witnesses(const discovery_answer&) const;

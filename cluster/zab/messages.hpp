@@ -44,6 +44,7 @@ struct ack_epoch {
   bool lacks_announced_members = false;  ///< it was introduced to a members record that its log lacks
   std::uint32_t voters_digest = 0;       ///< membership::voters_digest; 0: an earlier release does not say
   resume_point resume{};
+  bool forbids_bootstrap = false;  ///< its auto-bootstrap is off; releases up to 0.9 do not send this
 };
 struct trunc {
   zxid_t to = 0;

@@ -203,6 +203,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                    to.setVotersDigest(body.voters_digest);
                    to.setResumeZxid(body.resume.zxid);
                    to.setResumeIndex(body.resume.index);
+                   to.setForbidsBootstrap(body.forbids_bootstrap);
                  },
                  [&](const trunc& body) { out.setTrunc(body.to); },
                  [&](const truncated& body) { out.setTruncated(body.last); },
@@ -493,7 +494,8 @@ message decode_message(const shared_bytes& bytes_of_frame) {
                            body.getCopied(),
                            body.getLacksAnnouncedMembers(),
                            body.getVotersDigest(),
-                           {zxid(body.getResumeZxid()), body.getResumeIndex()}};
+                           {zxid(body.getResumeZxid()), body.getResumeIndex()},
+                           body.getForbidsBootstrap()};
       break;
     }
     case wire::Zab::TRUNC:

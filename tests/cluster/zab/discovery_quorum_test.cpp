@@ -128,6 +128,20 @@ TEST_CASE("a leader at its origin bootstraps only with voters that show no trace
   }
 }
 
+TEST_CASE("any voter can forbid an automatic bootstrap, but not one that the operator has asked for") {
+  const auto verdict_if_last_forbids = [](std::string_view voters) {
+    auto facts = voters_like(voters);
+    facts.at_origin = true;
+    facts.voters.back().forbids_bootstrap = true;
+    return facts.verdict();
+  };
+  CHECK(verdict_if_last_forbids("BBB") == bootstrap_not_allowed);
+  CHECK(verdict_if_last_forbids("BNB") == bootstrap_not_allowed);
+  CHECK(verdict_if_last_forbids("BBN") == every_voter);
+  CHECK(verdict_if_last_forbids("NBB") == every_voter);
+  CHECK(verdict_if_last_forbids("IBB") == every_voter);
+}
+
 TEST_CASE("snapshots do not serve if one of them is a wiped node that was never bound") {
   auto facts = voters_like("IOO");
   facts.voters.back().began_empty = true;

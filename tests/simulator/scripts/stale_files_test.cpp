@@ -84,6 +84,18 @@ SCRIPT("without auto-bootstrap, a wiped node whose file lists only itself waits 
   s.expect_znodes({1, 2, 3}, {"/before"});
 }
 
+SCRIPT("an empty node that is elected does not bootstrap while other voters wait for their data", .voters = 3) {
+  start_with_data(s, {1, 2, 3});
+  s.stop({1, 2, 3});
+  s.wipe({1, 2, 3});
+  // Of nodes without data the highest id is elected, and only that node allows a bootstrap.
+  s.at(1).file.auto_bootstrap = false;
+  s.at(2).file.auto_bootstrap = false;
+  s.start({1, 2, 3});
+  s.expect_log("auto-bootstrap is false on node 1, node 2.");
+  s.expect_no_service({1, 2, 3});
+}
+
 SCRIPT("the members keep their data when clients have written to a wiped node that has bootstrapped alone",
        .voters = 1) {
   grow_from_one(s);
