@@ -37,6 +37,7 @@ std::optional<std::string> gate::decide(const order& given, const node_state& st
   const bool sees_source = given.source == state.id || std::ranges::count(state.connected, given.source) != 0;
   if (given.what == verb::claim && sees_source && std::exchange(member_ticket_, given.ticket) != given.ticket)
     awaits_pause_since_ms_.reset();
+  if (sees_source || given.what != verb::follow) source_absent_since_ms_.reset();
   const auto source = "node " + std::to_string(given.source);
   if (state.serving && !releases && !is_done && member_ticket_ != given.ticket) {
     // A follower that has restarted first may serve in the old quorum again, until the others have carried out their orders.
@@ -63,6 +64,10 @@ std::optional<std::string> gate::decide(const order& given, const node_state& st
     if (now_ms - *awaits_pause_since_ms_ <= pause_ms) return std::nullopt;
     return "it serves, and " + source +
            " is still connected, so the command does not run at that node's data directory";
+  }
+  if (has_served) {
+    if (!source_absent_since_ms_) source_absent_since_ms_ = now_ms;
+    if (now_ms - *source_absent_since_ms_ < reconnect_ms) return std::nullopt;
   }
   accept(given, state);
   return "";

@@ -31,6 +31,8 @@ class gate {
   static constexpr std::int64_t claim_ms = 5'000;
   /// How long a serving node waits to see the source disconnect, before it refuses to follow.
   static constexpr std::int64_t pause_ms = 10'000;
+  /// An election also closes the connection to the source, but only for a moment. A longer absence counts as the pause.
+  static constexpr std::int64_t reconnect_ms = 1'500;
 
   gate(past_orders, std::int64_t now_ms);
 
@@ -52,6 +54,7 @@ class gate {
   std::uint64_t member_ticket_ = 0;   ///< of the last command whose source was connected when it claimed this node
   std::uint64_t serving_ticket_ = 0;  ///< of the last command that found this node serving
   std::optional<std::int64_t> awaits_pause_since_ms_;
+  std::optional<std::int64_t> source_absent_since_ms_;
   std::optional<order> accepted_;
   verdict last_verdict_;
   std::optional<verdict> unreported_;

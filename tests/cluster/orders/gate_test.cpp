@@ -29,6 +29,11 @@ struct ordered_node {
   }
   bool refuses(const order& given, const char* why) { return Contains(why).checkWith(refusal_of(given).c_str()); }
   void pause_source() { state.connected = {3}; }
+  /// The command repeats its order for as long as a reconnection may take.
+  void outwait_reconnection() {
+    refusal_of(follow);
+    now_ms += gate::reconnect_ms;
+  }
 };
 
 TEST_CASE_FIXTURE(ordered_node, "a serving node follows once the command has paused a connected node") {
@@ -37,6 +42,7 @@ TEST_CASE_FIXTURE(ordered_node, "a serving node follows once the command has pau
   CHECK_FALSE(rules.accepted());
   now_ms += 100 * gate::claim_ms;  // The restore of a large tree outlasts the claim.
   pause_source();
+  outwait_reconnection();
   CHECK(refusal_of(follow).empty());
   CHECK(rules.accepted());
 }
@@ -58,8 +64,22 @@ TEST_CASE_FIXTURE(ordered_node, "an election after the claim does not end the wa
   CHECK(refusal_of(follow).empty());
   CHECK_FALSE(rules.accepted());
   pause_source();
+  outwait_reconnection();
   CHECK(refusal_of(follow).empty());
   CHECK(rules.accepted());
+}
+
+TEST_CASE_FIXTURE(ordered_node, "elections that close the connection to the source do not pass for its pause") {
+  refusal_of(claim);
+  for (int election = 0; election < 2; ++election) {
+    state.connected = {3};
+    refusal_of(follow);
+    now_ms += gate::reconnect_ms - 1;
+    refusal_of(follow);
+    state.connected = {1, 3};
+    refusal_of(follow);
+  }
+  CHECK_FALSE(rules.accepted());
 }
 
 TEST_CASE_FIXTURE(ordered_node, "a serving node refuses a command whose node is not connected") {
@@ -143,6 +163,7 @@ TEST_CASE_FIXTURE(ordered_node, "each verdict is reported once, and a survey is 
   refusal_of(follow);
   CHECK_FALSE(rules.take_verdict());
   pause_source();
+  outwait_reconnection();
   refusal_of(follow);
   CHECK(rules.take_verdict() == verdict{verb::follow, 7, 1});
 }
