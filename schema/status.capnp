@@ -99,6 +99,7 @@ struct DiskUsage {
   repository @4 :Text;
   otherBytes @5 :UInt64;
   ballastBytes @6 :UInt64;
+  checkpointZxid @7 :Int64;  # 0: unknown
 }
 
 struct NodeReport {

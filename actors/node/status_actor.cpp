@@ -139,6 +139,7 @@ void status_actor::on_replication_state(msg::replication_state& now) {
   if (checker_) add_restart_check(local.own);
   if (const auto& health = local.own.health; health.disk_space != health::state::ok)
     local.own.low_disk = env_.disk_usage(health.shortage.place, repository_directory_of(config_));
+  if (local.own.low_disk) local.own.low_disk->checkpoint_zxid = stats_.checkpoint_zxid;
   compare_file(local);
   add_links(local, now.connected);
   const auto lag_ms = standby_lag_.measure_ms(local.own.last_logged, env_.monotonic_ms());

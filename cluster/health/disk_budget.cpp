@@ -114,16 +114,16 @@ void disk_budget::warn(const disk_use& use, disk_allowance& out) const {
     out.shortage.cause = cause;
   };
   // Of several causes on one volume, the first one is reported.
+  for (const auto& [place, volume] : places_of(use.on))
+    if (volume.free_inodes < least_free_inodes) consider(place, volume, state::warning, disk_shortage::kind::inodes);
   const auto& checkpoint = use.on.checkpoint;
   const auto live_bytes = live_checkpoint_bytes(use);
   if (use.checkpoint_waits)
     consider(disk_place::checkpoint, checkpoint, state::warning, disk_shortage::kind::checkpoint_waits);
   if (free_of(checkpoint) < copy_bytes(live_bytes) + floor_of(reserve_of(checkpoint, use.on)))
     consider(disk_place::checkpoint, checkpoint, state::warning, disk_shortage::kind::no_room_for_copy);
-  for (const auto& [place, volume] : places_of(use.on)) {
+  for (const auto& [place, volume] : places_of(use.on))
     consider(place, volume, level_of(volume, use), disk_shortage::kind::reserve);
-    if (volume.free_inodes < least_free_inodes) consider(place, volume, state::warning, disk_shortage::kind::inodes);
-  }
   if (out.level != state::ok) out.shortage.volume_bytes = volume_bytes_for(live_bytes);
 }
 

@@ -38,8 +38,8 @@ node_id backup_node(const ensemble_view& view, const backup::status& state) {
 
 remedy remedy_for(backup::problem_kind cause, node_id id, const node_commands& node) {
   if (cause == backup::problem_kind::disk_space)
-    return {"Free some space on the data disk of " + node_text(id) + ", where backup files are prepared.",
-            node.on_node("df -h " + node.data_dir()),
+    return {"Free some space or inodes on the data disk of " + node_text(id) + ", where backup files are prepared.",
+            node.on_node("df -h " + node.data_dir() + " && df -i " + node.data_dir()),
             {action::free_disk_space, {id}}};
   if (cause == backup::problem_kind::foreign_repository)
     return {"Give each ensemble its own repository. This lists the backups that are there.",

@@ -195,11 +195,12 @@ void write(wire::DiskUsage::Builder to, const disk_usage& from) {
   to.setRepository(from.repository.c_str());
   to.setOtherBytes(from.other_bytes);
   to.setBallastBytes(from.ballast_bytes);
+  to.setCheckpointZxid(from.checkpoint_zxid);
 }
 
 disk_usage read(wire::DiskUsage::Reader from) {
   return {from.getCheckpointBytes(),       from.getLogBytes(),   from.getSetAsideBytes(), from.getRepositoryBytes(),
-          read_text(from.getRepository()), from.getOtherBytes(), from.getBallastBytes()};
+          read_text(from.getRepository()), from.getOtherBytes(), from.getBallastBytes(),  from.getCheckpointZxid()};
 }
 
 void write_extensions(wire::NodeReport::Builder to, const std::vector<extension_report>& from) {

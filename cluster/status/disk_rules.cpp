@@ -1,4 +1,4 @@
-/// The finding `disk-low`: what is short, what takes the space, and how to make room.
+/// The finding `disk-low`: what is short, what takes the space, and how to make room. Also the finding `disk-read-only`.
 
 #include <algorithm>
 
@@ -29,12 +29,40 @@ std::string shortage_text(const health::node_health& health) {
   return "is filling up: " + free;
 }
 
+/// The most that `backup now` takes of the repository's volume, if nothing can be compressed.
+std::uint64_t base_backup_bytes(const node_report& report, const disk_usage& usage) {
+  constexpr std::uint64_t mib = std::uint64_t{1} << 20;
+  // The backup asks for a checkpoint if the log after the last one is longer (persistence/backup/repository/fresh_checkpoint.cpp).
+  auto log_bytes = std::max(32 * mib, usage.checkpoint_bytes / 4);
+  if (usage.checkpoint_zxid > 0 && epoch_of(usage.checkpoint_zxid) == epoch_of(report.last_logged)) {
+    const auto transactions = std::max<zxid_t>(report.last_logged - usage.checkpoint_zxid, 0);
+    log_bytes = std::min(log_bytes, static_cast<std::uint64_t>(transactions) * mib);
+  }
+  const auto tree_bytes = report.health.tree.bytes != 0 ? report.health.tree.bytes : usage.checkpoint_bytes;
+  // The log waits in a temporary file while it is copied. The node stops serving unless some room is left for locks.
+  return tree_bytes + 2 * log_bytes + 8 * mib;
+}
+
+remedy make_writable_and_start(const ensemble_view& view, node_id id) {
+  const node_commands node(view, id);
+  return {
+      "Repair the file system of " + node_text(id) +
+          ", and mount it writable. Its kernel log shows whether an error has made it read-only. Then start the node.",
+      node.on_files("findmnt --target " + node.data_dir() + "/log"),
+      {action::repair_disk, {id}}};
+}
+
 /// One low volume of one node.
 class low_volume {
  public:
   low_volume(const ensemble_view& view, node_id id, const health::node_health& health,
-             const std::optional<disk_usage>& usage, bool node_runs)
-      : id_(id), node_(view, id), health_(health), usage_(usage), node_runs_(node_runs) {}
+             const std::optional<disk_usage>& usage)
+      : id_(id),
+        node_(view, id),
+        report_(view.report_of(id)),
+        health_(health),
+        usage_(usage),
+        node_runs_(report_ != nullptr) {}
 
   finding diagnose() const {
     finding found{"disk-low", node_runs_ ? severity_of(health_.disk_space) : severity::critical, id_, summary()};
@@ -98,16 +126,21 @@ class low_volume {
     return " This tree needs a volume of " + size_text(health_.shortage.volume_bytes) + ".";
   }
 
-  std::vector<remedy> shrink_repository(const std::string& directory) const {
-    const auto move = make_room("Move the backup repository " + directory +
-                                " to another disk, or enlarge this one. Its log archive grows with every write; see "
-                                "docs/backup.md#size-of-the-repository.");
+  std::vector<remedy> shrink_repository(const disk_usage& usage) const {
+    auto move = make_room("Move the backup repository " + usage.repository +
+                          " to another disk, or enlarge this one. Its log archive grows with every write; see "
+                          "docs/backup.md#size-of-the-repository.");
+    if (!can_serve()) return {move};
     // Pruning removes the archive only up to the oldest base backup that it retains.
-    const remedy prune{"Keep only a new base backup. No earlier point in time can be restored afterwards.",
-                       node_.for_node("backup now") + " && " + node_.for_node("backup prune --keep=1 --keep-days=0"),
-                       {},
-                       true};
-    return can_serve() ? std::vector{move, prune} : std::vector{move};
+    const auto prune = node_.for_node("backup prune --keep=1 --keep-days=0");
+    const std::string loss = " No earlier point in time can be restored afterwards.";
+    const auto needed_bytes = base_backup_bytes(*report_, usage);
+    if (needed_bytes <= health_.disk_free_bytes)
+      return {move, {"Keep only a new base backup." + loss, node_.for_node("backup now") + " && " + prune, {}, true}};
+    move.text += " A new base backup would let you prune the archive, but it needs up to " + size_text(needed_bytes) +
+                 " of free space.";
+    if (!report_->backups || report_->backups->archive.catalog.bases.size() < 2) return {move};
+    return {move, {"Keep only the newest base backup." + loss, prune, {}, true}};
   }
 
   remedy delete_set_aside_data() const {
@@ -127,7 +160,7 @@ class low_volume {
   std::vector<space_user> users_by_size(const disk_usage& usage) const {
     const auto* deletes = can_serve() ? ", or delete znodes." : ".";
     std::vector<space_user> users{
-        {usage.repository_bytes, "the backup repository " + usage.repository, shrink_repository(usage.repository)},
+        {usage.repository_bytes, "the backup repository " + usage.repository, shrink_repository(usage)},
         {usage.checkpoint_bytes, "the tree", {make_room(std::string("Enlarge the disk") + deletes + tree_size_note())}},
         {usage.log_bytes,
          "the transaction log",
@@ -163,6 +196,7 @@ class low_volume {
 
   node_id id_;
   node_commands node_;
+  const node_report* report_;  ///< null if the node does not run
   const health::node_health& health_;
   const std::optional<disk_usage>& usage_;
   bool node_runs_;
@@ -170,12 +204,13 @@ class low_volume {
 
 }  // namespace
 
-bool is_stopped_on_full_disk(const ensemble_view& view, node_id id) {
+bool is_stopped_by_disk(const ensemble_view& view, node_id id) {
   const auto* node = view.find(id);
   return node != nullptr && node->disk && !node->report;
 }
 
-remedy make_room_and_start(const ensemble_view& view, node_id id) {
+remedy repair_disk_and_start(const ensemble_view& view, node_id id) {
+  if (view.find(id)->disk->is_read_only) return make_writable_and_start(view, id);
   return {"Make room on the disk of " + node_text(id) + ", as the finding disk-low says. Then start the node.",
           node_commands(view, id).start(),
           {action::free_disk_space, {id}}};
@@ -194,10 +229,15 @@ remedy make_room_and_wait(const std::vector<node_id>& ids) {
 }
 
 std::optional<finding> low_disk(const ensemble_view& view, const node_entry& node) {
-  if (is_stopped_on_full_disk(view, node.id))
-    return low_volume(view, node.id, node.disk->health, node.disk->usage, false).diagnose();
+  if (is_stopped_by_disk(view, node.id)) {
+    if (!node.disk->is_read_only) return low_volume(view, node.id, node.disk->health, node.disk->usage).diagnose();
+    finding found{"disk-read-only", severity::critical, node.id,
+                  "the disk of " + node_text(node.id) + " is read-only, and the node does not run"};
+    found.remedies.push_back(make_writable_and_start(view, node.id));
+    return found;
+  }
   if (!node.report || node.report->health.disk_space == health::state::ok) return std::nullopt;
-  return low_volume(view, node.id, node.report->health, node.report->low_disk, true).diagnose();
+  return low_volume(view, node.id, node.report->health, node.report->low_disk).diagnose();
 }
 
 }  // namespace troupe::status

@@ -15,6 +15,7 @@ struct disk_usage {
   std::string repository{};            ///< its directory; empty unless it is on this volume
   std::uint64_t other_bytes = 0;       ///< everything that belongs neither to the node nor to the repository
   std::uint64_t ballast_bytes = 0;     ///< what the node would gain from the removal of its ballast
+  std::int64_t checkpoint_zxid = 0;    ///< a base backup also copies the log after it; 0: unknown
 };
 
 }  // namespace troupe::status

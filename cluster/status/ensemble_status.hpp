@@ -19,10 +19,11 @@ inline bool is_wildcard(const endpoint& address) { return address.host == "0.0.0
 /// Such a node reads its data, and has not opened its ports yet.
 enum class process_state : std::uint8_t { unknown, stopped, hangs, answers, starting };
 
-/// The volume of a node that does not run, if it is too full for that node. Only `troupe status` on its machine knows this.
+/// The volume of a node that does not run, if it is too full for that node or read-only. Only `troupe status` on its machine knows this.
 struct full_disk {
   health::node_health health{};  ///< only the fields about disk space
   std::optional<disk_usage> usage{};
+  bool is_read_only = false;
 };
 
 struct node_entry {

@@ -278,8 +278,9 @@ finding failed_bootstrap(const ensemble_view& view, const electorate& voters, di
     found.summary = "the ensemble cannot bootstrap, because the nodes list different voters in `members`";
     found.remedies.push_back({"Give every node the same `members`, and restart each changed node."});
   } else if (verdict == discovery_verdict::bootstrap_not_allowed) {
-    found.summary = "no voter has data, and auto-bootstrap is false";
+    found.summary = "no voter has data, and auto-bootstrap is false on at least one voter";
     found.remedies.push_back({"If these nodes belong to an existing ensemble, start its other nodes."});
+    found.remedies.push_back({"If some nodes have ZooKeeper's data, import it there; see docs/from-zookeeper.md."});
     found.remedies.push_back({"If all data is lost, restore a backup.",
                               node.for_node_with_input("restore"),
                               {action::restore, {command_node(view)}},
@@ -457,7 +458,7 @@ finding node_down(const ensemble_view& view, node_id id) {
   if (process_of(view, id) == process_state::starting) return node_starting(view, id, severity::warning);
   finding found{"node-down", severity::warning, id, unreachable_text(view, id)};
   add_start_remedies(view, {id}, found.remedies);
-  if (view.report_of(id) != nullptr || is_foreign(view, id) || is_stopped_on_full_disk(view, id)) return found;
+  if (view.report_of(id) != nullptr || is_foreign(view, id) || is_stopped_by_disk(view, id)) return found;
   if (process_of(view, id) == process_state::unknown && may_listen(view, id))
     found.remedies.push_back(restart_hanging_node(view, id));
   if (!view.is_serving() && view.is_mirroring()) {  // Mirrors refuse membership changes.
@@ -592,8 +593,8 @@ void add_start_remedies(const ensemble_view& view, const std::vector<node_id>& i
       to.push_back(excluded->remedies.front());
     else if (process_of(view, id) == process_state::starting)
       to.push_back(await_start(id));
-    else if (is_stopped_on_full_disk(view, id))
-      to.push_back(make_room_and_start(view, id));
+    else if (is_stopped_by_disk(view, id))
+      to.push_back(repair_disk_and_start(view, id));
     else if (is_foreign(view, id))
       to.push_back(rejoin_foreign_node(view, id));
     else if (is_outgrown(view, id) && view.is_down(id))

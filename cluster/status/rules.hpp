@@ -44,8 +44,8 @@ remedy repair_network(const ensemble_view&, const std::vector<node_id>& nodes, l
 remedy raise_memory(const ensemble_view&, node_id);
 std::optional<finding> low_disk(const ensemble_view&, const node_entry&);
 /// The node does not run, and `troupe status` has found its disk full.
-bool is_stopped_on_full_disk(const ensemble_view&, node_id);
-remedy make_room_and_start(const ensemble_view&, node_id);
+bool is_stopped_by_disk(const ensemble_view&, node_id);
+remedy repair_disk_and_start(const ensemble_view&, node_id);
 /// The node runs, but does not serve until its disk has room.
 bool waits_for_disk_space(const ensemble_view&, node_id);
 remedy make_room_and_wait(const std::vector<node_id>&);

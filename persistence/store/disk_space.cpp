@@ -75,6 +75,14 @@ health::volumes measure_volumes(const std::filesystem::path& data_directory) {
   return {data, log.volume, checkpoint.volume, log.file_bytes, checkpoint.file_bytes};
 }
 
+bool has_read_only_volume(const std::filesystem::path& data_directory) {
+  for (const auto& path : {data_directory, data_directory / "log", data_directory / "state"}) {
+    struct statvfs system {};
+    if (::statvfs(path.c_str(), &system) == 0 && (system.f_flag & ST_RDONLY) != 0) return true;
+  }
+  return false;
+}
+
 void limit_preallocation(int descriptor) {
   fsxattr attributes{};
   if (::ioctl(descriptor, FS_IOC_FSGETXATTR, &attributes) != 0) return;

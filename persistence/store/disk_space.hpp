@@ -12,6 +12,8 @@ health::volume_space measure_volume(const std::filesystem::path&);
 
 /// A store that does not exist yet counts as a part of the directory above it.
 health::volumes measure_volumes(const std::filesystem::path& data_directory);
+/// True if the data directory, the transaction log or the checkpoint is on a file system that is mounted read-only.
+bool has_read_only_volume(const std::filesystem::path& data_directory);
 
 /// Makes an empty file take no more space than it needs while it grows.
 ///

@@ -4,6 +4,7 @@
 #include <lmdb.h>
 #include <mntent.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <array>
@@ -49,6 +50,12 @@ std::string file_system_of(const std::filesystem::path& file) {
   return found;
 }
 
+bool lacks_inodes(const std::filesystem::path& file) {
+  struct statvfs system {};
+  // A file system without a limit on inodes reports 0 for both numbers.
+  return ::statvfs(file.parent_path().c_str(), &system) == 0 && system.f_files != 0 && system.f_favail == 0;
+}
+
 }  // namespace
 
 std::string advice(int error, const std::filesystem::path& file) {
@@ -58,13 +65,16 @@ std::string advice(int error, const std::filesystem::path& file) {
              ", then start again";
     case ENOSPC:
     case EDQUOT:
+      if (lacks_inodes(file)) return "the disk has run out of inodes (`df -i`): delete other files, then start again";
       return "the disk or a quota is full: free space" + hint_of_ballast(file) + ", then start again";
     case EFBIG:
       return "the file has reached the file size limit: raise the limit (`ulimit -f`, LimitFSIZE), then start again";
     case EACCES:
     case EPERM:
-    case EROFS:
       return "make the path readable and writable for the user that Troupe runs as";
+    case EROFS:
+      return "mount the file system writable, or let the service write to this path. The kernel log shows whether a "
+             "disk error has made it read-only";
     case ENOTDIR:
     case EISDIR:
       return "remove the conflicting file or directory, or configure another data directory";

@@ -55,10 +55,10 @@ class VolumeTest(harness.CommandTest):
         self.node = None
         self.log = ServerLog(self.dir / "log", pids=lambda: [self.node.pid] if self.node.poll() is None else [])
 
-    def mount(self, kind: str, size_mib: int) -> None:
+    def mount(self, kind: str, size_mib: int, *options: str) -> None:
         image = self.dir / "image"
         system("truncate", f"--size={size_mib}M", image)
-        system("mkfs." + kind, "-q", *(["-b", "4096"] if kind == "ext4" else []), image)
+        system("mkfs." + kind, "-q", *(["-b", "4096"] if kind == "ext4" else []), *options, image)
         self.volume.mkdir()
         system("mount", "-o", "loop", image, self.volume)
         self.addCleanup(system, "umount", "--lazy", self.volume)
@@ -131,6 +131,10 @@ class VolumeTest(harness.CommandTest):
 
 
 class SharedRepository(VolumeTest):
+    def offered_backups(self) -> list[str]:
+        commands = [remedy["command"] or "" for finding in self.status()["findings"] for remedy in finding["remedies"]]
+        return [command for command in commands if "backup now" in command]
+
     def test_status_names_the_repository_and_its_command_frees_the_volume(self):
         self.mount("ext4", 400)
         repository = self.make_directory(self.volume / "backups")
@@ -141,9 +145,11 @@ class SharedRepository(VolumeTest):
         self.client.create("/busy")
 
         def is_full() -> bool:
-            # The archive keeps up, as it does with real clients.
+            # Writes must not outrun the archive. The node would trim the unarchived log, and have no room to close that gap.
+            # `lag_ms` cannot show this, because it is still 0 for a moment after a write.
             if all(self.try_write("/busy") for _ in range(10)):
-                wait_for_value(self.status, lambda status: status["backups"]["lag_ms"] == 0, "the writes are archived",
+                written = self.client.exists("/busy").mzxid
+                wait_for_value(self.status, lambda status: int(status["backups"]["recovery_point"] or "0", 16) >= written, "the writes are archived",
                                show=lambda status: json.dumps([status["backups"], status["findings"]]) + self.log.tail())
                 return False
             return True
@@ -153,9 +159,23 @@ class SharedRepository(VolumeTest):
         self.assertIn(str(repository), finding["remedies"][0]["text"])
         self.assertNotIn("znodes", json.dumps(finding))
         self.assertIn("`troupe backup now`, and then", self.sh("troupe backup prune --keep=1 --config-file=node.conf"))
-        self.sh(next(one["command"] for one in finding["remedies"] if one["loses_data"]))
+        # The backup fits once the node has written the checkpoint that a nearly full disk causes.
+        self.sh(wait_for_value(self.offered_backups, bool, "status offers a backup", pause_s=0.3)[0])
         wait_until(lambda: self.try_write("/busy"), "writes resume")
         self.sh("troupe backup verify --config-file=node.conf")
+
+    def test_status_offers_no_backup_that_would_fill_the_volume(self):
+        self.mount("ext4", 400)
+        repository = self.make_directory(self.volume / "backups")
+        self.configure(64, f'ballast = false\nbackup = {{to = "{repository}", archive-every = 200ms}}')
+        self.start()
+        for _ in range(80):
+            self.assertTrue(self.try_write())
+        # This file stands for a long archive. It leaves less free space than the tree takes.
+        system("fallocate", f"--length={available_bytes(self.volume) - 40 * MIB}", repository / "filler")
+        finding = self.wait_for_finding("disk-low", f"In use: the backup repository {repository} ")
+        self.assertIn("it needs up to", json.dumps(finding))
+        self.assertNotIn("backup now", json.dumps(finding))
 
 
 class FullExt4(VolumeTest):
@@ -209,6 +229,42 @@ class FullExt4(VolumeTest):
         self.assertNotRegex(json.dumps(finding), "missing|backup init")
         (self.data / f"filler-{NOBODY}").unlink()
         wait_until(lambda: self.status()["backups"]["healthy"], "the backups resume", deadline_s=120)
+
+
+class UnusableExt4(VolumeTest):
+    def stop(self) -> None:
+        harness.close_client(self.client)
+        self.node.terminate()
+        self.assertEqual(self.node.wait(), 0)
+
+    def error_of_start(self) -> str:
+        return self.sh("troupe node --config-file=node.conf", check=False)
+
+    def test_status_names_a_read_only_disk(self):
+        self.mount("ext4", 400)
+        self.configure(64)
+        self.start()
+        self.stop()
+        system("mount", "-o", "remount,ro", self.volume)
+        self.assertRegex(self.error_of_start(), "(?i)read-only")
+        finding = self.wait_for_finding("disk-read-only")
+        self.assertRegex(self.sh(finding["remedies"][0]["command"]), r"ext4 +ro,")
+        self.assertNotRegex(self.sh("troupe status --config-file=node.conf", check=False), "network|TLS|secret")
+        system("mount", "-o", "remount,rw", self.volume)
+        self.start()
+
+    def test_status_names_a_lack_of_inodes_also_when_space_is_low(self):
+        self.mount("ext4", 200, "-N", "200")
+        self.configure(100, "ballast = false")
+        self.start()
+        self.wait_for_finding("disk-low", "is filling up")
+        with self.assertRaises(OSError):
+            while True:
+                tempfile.mkdtemp(dir=self.volume)
+        self.assertIn("df -i", self.wait_for_finding("disk-low", "has run out of inodes")["remedies"][0]["command"])
+        self.node.kill()
+        self.node.wait()
+        self.assertIn("df -i", self.wait_for_finding("disk-low", "the node does not run")["remedies"][0]["command"])
 
 
 class FullXfs(VolumeTest):

@@ -176,6 +176,8 @@ TEST_CASE("a lack of inodes is a warning, and rules out a second file") {
   CHECK(disk_level(use) == state::warning);
   CHECK(usual_budget.decide(use).shortage.cause == disk_shortage::kind::inodes);
   CHECK_FALSE(disk_budget::has_room_for_second_file(use.on.checkpoint, 0));
+  use.checkpoint_waits = true;  // This follows from the lack of inodes, and must not hide it.
+  CHECK(usual_budget.decide(use).shortage.cause == disk_shortage::kind::inodes);
 }
 
 TEST_CASE("a node gives up its files for a snapshot only if the space is running out, and if they are what fills it") {

@@ -608,8 +608,8 @@ TEST_CASE("each reason for a missing quorum is named, and a remedy that loses da
   SUBCASE("no bootstrap") {
     s.report(2).waiting = {discovery_verdict::bootstrap_not_allowed, {}};
     reason = "auto-bootstrap is false";
-    CHECK(s.first().remedies.at(1).step.what == action::restore);
-    CHECK(s.first().remedies.at(2).loses_data);
+    CHECK(s.first().remedies.at(2).step.what == action::restore);
+    CHECK(s.first().remedies.at(3).loses_data);
   }
   SUBCASE("another ensemble") {
     s.report(2).waiting = {discovery_verdict::ensemble_exists, {}};
@@ -712,6 +712,7 @@ TEST_CASE("a low disk gets the remedies for what takes its space, also from the 
   };
   const auto has = [](const std::string& text, const char* part) { return text.find(part) != std::string::npos; };
 
+  s.report(2).health.disk_free_bytes = 100 * mib;
   auto text = remedies_for({.checkpoint_bytes = 20 * mib, .repository_bytes = 208 * mib, .repository = "/backups"});
   CHECK(s.says("In use: the backup repository /backups 208 MiB, the tree 20 MiB"));
   CHECK(text.starts_with("Move the backup repository /backups"));
@@ -728,6 +729,39 @@ TEST_CASE("a low disk gets the remedies for what takes its space, also from the 
   CHECK(text.starts_with("Delete other files"));
   CHECK_FALSE(has(text, "znodes"));
   CHECK(has(remedies_for({.set_aside_bytes = 900 * mib, .other_bytes = 9000 * mib}), "/var/lib/troupe/damaged"));
+}
+
+TEST_CASE("a new base backup is offered only if the tree and the log after the checkpoint fit on the disk") {
+  scene s;
+  auto& report = s.report(2);
+  report.health = {.disk_space = health::state::critical, .disk_free_bytes = 250 * mib, .tree = {300 * mib}};
+  report.last_logged = make_zxid(1, 1000);
+  report.low_disk = disk_usage{.checkpoint_bytes = 300 * mib, .repository_bytes = 900 * mib, .repository = "/backups"};
+  const auto offers = [&](const char* command) {
+    report = decode_report(encode(report));
+    return std::ranges::any_of(s.first().remedies,
+                               [&](const remedy& one) { return one.command.find(command) != std::string::npos; });
+  };
+  CHECK_FALSE(offers("backup now"));
+  CHECK_FALSE(offers("backup prune"));
+  report.health.disk_free_bytes = 320 * mib;
+  CHECK_FALSE(offers("backup now"));
+  report.low_disk->checkpoint_zxid = report.last_logged - 1;
+  CHECK(offers("backup now"));
+  report.low_disk->checkpoint_zxid = report.last_logged - 100;
+  CHECK_FALSE(offers("backup now"));
+}
+
+TEST_CASE("a node that has exited on a read-only disk needs a repair of that disk, and not a check of the network") {
+  scene s;
+  s.stop(2);
+  s.view.find(2)->cause = connection_cause::other;
+  s.view.find(2)->disk = full_disk{.is_read_only = true};
+  CHECK(s.ids() == names{"disk-read-only", "node-down", "no-fault-tolerance"});
+  for (const auto& found : diagnose(s.view)) {
+    CHECK(found.remedies.size() == 1);
+    CHECK(found.remedies.at(0).step == remedy_step{action::repair_disk, {2}});
+  }
 }
 
 TEST_CASE("a node that has exited on a full disk needs room, and not a check of the network") {

@@ -52,9 +52,10 @@ bool awaits_migrated_voters(const node_config& config) try {
   return false;  // The data directory belongs to the service's user.
 }
 
-/// A node that has exited on a full disk cannot report that itself.
+/// A node that has exited on a full or read-only disk cannot report that itself.
 std::optional<status::full_disk> full_disk_of_stopped_node(const node_config& config) try {
   if (persistence::is_used_by_node(config.data_dir)) return std::nullopt;
+  if (persistence::has_read_only_volume(config.data_dir)) return status::full_disk{.is_read_only = true};
   // A node starts below `min-free-space`, and accepts the deletes that make room. It needs only this much for that.
   const health::disk_budget budget(16 * health::disk_budget::mib);
   const auto allowance = budget.decide({.on = persistence::measure_volumes(config.data_dir)});
