@@ -53,4 +53,9 @@ struct NodeState {
   doneTicket @15 :UInt64;
   refusal @16 :Text;
   fencedBy @17 :UInt8;
+  rehearsalStage @18 :UInt8;
+  rehearsalProblem @19 :Text;
+  roomBytes @20 :UInt64;
+  waitsForSpace @21 :Bool;
+  treeBytes @22 :UInt64;
 }

@@ -15,6 +15,7 @@
 #include "actors/backup/last_archiving.hpp"
 #include "actors/config/conf_report.hpp"
 #include "actors/config/memory_limit.hpp"
+#include "actors/config/preflight.hpp"
 #include "actors/config/secret_files.hpp"
 #include "actors/extension/feed.hpp"
 #include "actors/extension/node_actors.hpp"
@@ -38,6 +39,7 @@
 #include "actors/node/node_data.hpp"
 #include "actors/node/node_tls.hpp"
 #include "actors/node/order_desk.hpp"
+#include "actors/node/order_rehearsal.hpp"
 #include "actors/node/port_mover.hpp"
 #include "actors/node/service_manager.hpp"
 #include "actors/node/signals.hpp"
@@ -148,6 +150,11 @@ void require_threads_of_actor_system(const caf::actor_system_config& caf_config)
   if (!can_start_threads(workers + beside_workers)) throw std::runtime_error(std::string(thread_limit_message));
 }
 
+std::vector<std::string> causes_of_failed_start(const reload_source& source) {
+  const auto on_disk = source.load();
+  return on_disk.errors.empty() ? unusable_files(on_disk.config) : on_disk.errors;
+}
+
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
 
 /// The threads and actors of a node.
@@ -163,6 +170,7 @@ class node_process {
         env_(config.data_dir),
         files_(config.data_dir, addresses_in_file(file, config)),
         gate_(std::move(past), env_.monotonic_ms()),
+        rehearsals_(config.data_dir, [&source] { return causes_of_failed_start(source); }),
         system_(caf_config),
         more_threads_(system_, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once),
         mirror_thread_(system_, has_mirror ? 1 : 0, end_at_once),
@@ -240,7 +248,10 @@ class node_process {
 
   std::string on_command(std::string_view order, const std::string& from, const peer::options& links,
                          const status::ensemble_view& view) {
-    const auto state = gate_.on_order(orders::decode_order(order), observed_state(view, links), env_.monotonic_ms());
+    const auto given = orders::decode_order(order);
+    auto state = gate_.on_order(given, observed_state(view, links), env_.monotonic_ms());
+    if (given.what == orders::verb::describe && given.ticket != 0 && !state.restarting)
+      state.rehearsed = rehearsals_.result_for(given.ticket);
     if (const auto verdict = gate_.take_verdict()) report_order(*verdict, from, audit_.get());
     if (gate_.accepted()) restart_for_command();
     return encode(state);
@@ -413,6 +424,7 @@ class node_process {
   system_environment env_;
   system_files files_;
   orders::gate gate_;
+  order_rehearsals rehearsals_;
   std::atomic<bool> restarts_for_command_ = false;
   bool was_signalled_ = false;
   node_stats stats_;

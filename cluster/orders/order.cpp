@@ -41,6 +41,12 @@ zab::membership read_members(capnp::Text::Reader text) {
   return {std::move(list.members), {}, list.version};
 }
 
+rehearsal read_rehearsal(wire::NodeState::Reader from) {
+  if (from.getRehearsalStage() > static_cast<std::uint8_t>(rehearsal::stage::done)) return {};
+  return {static_cast<rehearsal::stage>(from.getRehearsalStage()), from.getRehearsalProblem().cStr(),
+          from.getRoomBytes()};
+}
+
 }  // namespace
 
 bool ends_alike(const position& one, const position& other) {
@@ -127,6 +133,11 @@ std::string encode(const node_state& from) {
   to.setClaimedFor(from.claimed_for);
   to.setDoneTicket(from.done_ticket);
   to.setRefusal(from.refusal.c_str());
+  to.setRehearsalStage(static_cast<std::uint8_t>(from.rehearsed.at));
+  to.setRehearsalProblem(from.rehearsed.problem.c_str());
+  to.setRoomBytes(from.rehearsed.room_bytes);
+  to.setWaitsForSpace(from.waits_for_space);
+  to.setTreeBytes(from.tree_bytes);
   return std::string(wire::flatten(message).view());
 }
 
@@ -151,7 +162,10 @@ node_state decode_state(std::string_view bytes) try {
           .claimed_by = from.getClaimedBy(),
           .claimed_for = from.getClaimedFor(),
           .done_ticket = from.getDoneTicket(),
-          .refusal = from.getRefusal().cStr()};
+          .refusal = from.getRefusal().cStr(),
+          .rehearsed = read_rehearsal(from),
+          .waits_for_space = from.getWaitsForSpace(),
+          .tree_bytes = from.getTreeBytes()};
 } catch (const kj::Exception&) {
   throw std::runtime_error("malformed answer");
 }

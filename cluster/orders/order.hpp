@@ -30,11 +30,11 @@ bool is_older(const position&, const position& than);
 zab::relation relate(const position& ours, const position& theirs);
 
 enum class verb : std::uint8_t {
-  describe,
-  claim,    ///< refuse the orders of other commands for a while
-  release,  ///< end the claim
-  found,    ///< begin a new history with the node's data
-  follow,   ///< set the data aside, and wait for that of `target`
+  describe,  ///< with a ticket, the node also rehearses `follow`, once for each ticket
+  claim,     ///< refuse the orders of other commands for a while
+  release,   ///< end the claim
+  found,     ///< begin a new history with the node's data
+  follow,    ///< set the data aside, and wait for that of `target`
 };
 
 struct order {
@@ -48,6 +48,16 @@ struct order {
   zab::membership members{};  ///< of the new ensemble; none: those of the configuration files
   std::uint8_t wanted_voters = 0;
   epoch_t first_epoch = 0;  ///< the new ensemble begins above it
+};
+
+/// Whether a node could set its data aside and start again. The node tries that without changing its data.
+struct rehearsal {
+  /// `none`: the node was not asked, or runs a release up to 0.9. Such a node is expected to follow.
+  enum class stage : std::uint8_t { none, running, done };
+
+  stage at = stage::none;
+  std::string problem{};         ///< why the node could not follow, whatever the size of the new tree
+  std::uint64_t room_bytes = 0;  ///< the largest new checkpoint that fits beside the old data
 };
 
 struct node_state {
@@ -69,6 +79,9 @@ struct node_state {
   node_id claimed_for = 0;        ///< order::source of the last claim, even if that has expired
   std::uint64_t done_ticket = 0;  ///< of the order that has made the node's data directory
   std::string refusal{};          ///< of the order that this state answers
+  rehearsal rehearsed{};
+  bool waits_for_space = false;  ///< it stays out of elections, because its disk is full
+  std::uint64_t tree_bytes = 0;  ///< in memory
 
   const position& offered() const { return earlier.last != 0 ? earlier : data; }
   bool has_carried_out(const order&) const;

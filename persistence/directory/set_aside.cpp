@@ -14,6 +14,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr auto staged_folder = "staged";
+constexpr std::string_view abandoned_prefix = "staged.";
 
 /// All other files stay. The operator may keep the configuration, the server log or a repository in the directory.
 constexpr std::array data_names{
@@ -31,7 +32,8 @@ std::vector<std::string> telling_names(const fs::path& directory, volume& on) {
   std::erase_if(names, [&](const std::string& name) {
     if (name == "log" || name == "state") return on.is_empty_store(directory / name);
     return is_among(name, std::array{"lock", "lost+found", "ballast", "last-start", "pause"}) ||
-           name.starts_with("order") || name.starts_with(set_aside_prefix) || name.starts_with(temporary_prefix);
+           name.starts_with("order") || name.starts_with(set_aside_prefix) || name.starts_with(temporary_prefix) ||
+           name.starts_with(abandoned_prefix);
   });
   return names;
 }
@@ -58,6 +60,16 @@ void stage(const fs::path& staged, const data_writer& write, const fs::path& com
     throw;
   }
   on.move(staged, complete);
+}
+
+/// Root gives the staged data to the node's user only when that data is complete. So the node may be unable to remove what an
+/// interrupted command has left, but it can rename the folder. The next command of root removes it.
+void clear_staging_area(const fs::path& directory, volume& on) {
+  for (const auto& name : on.list(directory))
+    if (name.starts_with(abandoned_prefix)) discard(directory / name, on);
+  discard(directory / staged_folder, on);
+  if (on.exists(directory / staged_folder))
+    on.move(directory / staged_folder, directory / (std::string(abandoned_prefix) + utc_text(on.now_ms())));
 }
 
 void move_data_entries(const fs::path& from, const fs::path& to, volume& on) {
@@ -129,9 +141,15 @@ fs::path replace_data(const fs::path& directory, const data_writer& write, volum
     return {};
   }
   auto lock = on.lock(directory, volume::lock_kind::staging);
+  clear_staging_area(directory, on);
   stage(directory / staged_folder, write, directory / next_folder, on);
   lock.reset();
   return adopt_next_data(directory, on);
+}
+
+void rehearse_replacement(const fs::path& directory, const data_writer& write, volume& on) {
+  clear_staging_area(directory, on);
+  stage(directory / staged_folder, write, {}, on);
 }
 
 fs::path adopt_next_data(const fs::path& directory, volume& on) {

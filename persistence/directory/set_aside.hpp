@@ -3,6 +3,7 @@
 /// be a mount point, and because its owner and mode are those that the node needs.
 ///
 ///   DIR/staged        the new data while it is written. It has no effect yet
+///   DIR/staged.TIME   what an interrupted command of root has staged, and the node may not remove
 ///   DIR/unfinished    the same in an empty directory, on which no node must start meanwhile
 ///   DIR/next          the new data, complete and decided. The old files are moving to DIR/before-next
 ///   DIR/next.moving   the same, while it moves into place
@@ -42,6 +43,9 @@ void require_replaceable(const std::filesystem::path& directory, volume& = syste
 /// directory itself.
 std::filesystem::path replace_data(const std::filesystem::path& directory, const data_writer&,
                                    volume& = system_volume());
+
+/// For the node that runs on the directory. Stages new data as `replace_data` does, and removes it again.
+void rehearse_replacement(const std::filesystem::path& directory, const data_writer&, volume& = system_volume());
 
 /// Finishes an interrupted replacement. Returns where the old files are, or an empty path if there is no next data.
 std::filesystem::path adopt_next_data(const std::filesystem::path& directory, volume& = system_volume());

@@ -75,6 +75,15 @@ void carry_out(environment& env, const orders::order& given, const ordered_direc
   });
 }
 
+void rehearse_following(environment& env, const std::filesystem::path& data) {
+  const auto stage_only = [&](const ordered_directory::writer& write) {
+    persistence::rehearse_replacement(
+        data, [&](const std::filesystem::path& staged) { write(staged, persistence::system_medium(), no_progress); });
+    return std::filesystem::path();
+  };
+  carry_out(env, {.what = orders::verb::follow}, {data, {}, stage_only});
+}
+
 void record_order(const orders::order& given, const std::filesystem::path& data, const zab::membership& listed,
                   persistence::medium& on) {
   if (!given.members.members.empty()) persistence::write_known_members(data, given.members, listed, on);

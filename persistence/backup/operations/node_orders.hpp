@@ -24,6 +24,10 @@ ordered_directory on_this_machine(const std::filesystem::path& data, zab::member
 /// `target.epochs`. Throws std::runtime_error, and changes nothing, if the result would differ from the plan.
 void carry_out(environment&, const orders::order&, const ordered_directory&);
 
+/// For the node that runs on this directory: stages what an order to follow would write, and removes it again. Throws
+/// std::runtime_error if the order would fail.
+void rehearse_following(environment&, const std::filesystem::path& data);
+
 /// Writes DIR/last-order and the members of the order into a new data directory.
 void record_order(const orders::order&, const std::filesystem::path& data, const zab::membership& listed,
                   persistence::medium&);

@@ -19,14 +19,15 @@ constexpr std::int64_t start_gap_ms = 3'000;
 reachable_nodes::reachable_nodes(environment& env, node_channel& channel, std::int64_t timeout_ms)
     : env_(env), channel_(channel), timeout_ms_(timeout_ms), ticket_(std::uint64_t{env.random()} + 1) {}
 
-void reachable_nodes::describe_all(const zab::membership& first) {
+void reachable_nodes::describe_all(const zab::membership& first, bool rehearses) {
   found_ = {};
   std::set<std::pair<node_id, std::string>> tried;
   for (auto named = first.members; !named.empty();) {
     std::vector<node_channel::call> calls;
     for (const auto& one : std::exchange(named, {})) {
       if (one.address.port == 0 || zab::is_unlisted(one) || found_.find(one.id) != nullptr) continue;
-      if (tried.emplace(one.id, one.address.text()).second) calls.push_back({one.address, {.to = one.id}});
+      if (tried.emplace(one.id, one.address.text()).second)
+        calls.push_back({one.address, {.to = one.id, .ticket = rehearses ? ticket_ : 0}});
     }
     const auto answers = channel_.exchange(calls);
     for (std::size_t index = 0; index < calls.size(); ++index) {
@@ -56,13 +57,13 @@ void reachable_nodes::note_start(node_id id) {
               ", which is still starting, and may have the latest writes. Stop that node only if its start cannot end");
 }
 
-const ensemble_survey& reachable_nodes::survey(const zab::membership& first) {
+const ensemble_survey& reachable_nodes::survey(const zab::membership& first, bool rehearses) {
   // The source of an interrupted command has the newest data, and may still be rewriting it.
   const auto source_due_ms = env_.now_ms() + timeout_ms_ / 20;
   await("the end of a start, or of another recovery or restore", [&] {
     // A port refuses at once, but the calls end only when that to a lost machine has timed out.
     const auto asked_ms = env_.now_ms();
-    describe_all(first);
+    describe_all(first, rehearses);
     std::vector<node_id> busy;
     for (const auto& node : found_.states) {
       const bool awaits_source =
@@ -75,6 +76,10 @@ const ensemble_survey& reachable_nodes::survey(const zab::membership& first) {
     return busy;
   });
   return found_;
+}
+
+void reachable_nodes::leave_out(node_id id) {
+  std::erase_if(found_.states, [id](const orders::node_state& node) { return node.id == id; });
 }
 
 bool reachable_nodes::still_answers(node_id id) {

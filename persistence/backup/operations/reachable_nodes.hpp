@@ -40,7 +40,10 @@ class reachable_nodes {
   reachable_nodes(environment&, node_channel&, std::int64_t timeout_ms = default_timeout_ms);
 
   /// Asks these members, and all members that they name. Waits while one starts, or another command directs them. Changes nothing.
-  const ensemble_survey& survey(const zab::membership&);
+  /// `rehearses`: each node also tries whether it could follow. Repeat the survey until those rehearsals have ended.
+  const ensemble_survey& survey(const zab::membership&, bool rehearses = false);
+  /// This node gets no orders.
+  void leave_out(node_id);
   /// False for a node that has not answered the survey.
   bool still_answers(node_id);
 
@@ -58,7 +61,7 @@ class reachable_nodes {
  private:
   using condition = std::function<bool(const orders::node_state&)>;
 
-  void describe_all(const zab::membership&);
+  void describe_all(const zab::membership&, bool rehearses);
   void note_start(node_id);
   std::vector<node_id> repeat_orders(const condition& is_done);
   void await(const std::string& what, const std::function<std::vector<node_id>()>& pending);

@@ -16,11 +16,15 @@ constexpr std::int64_t survey_lifetime_ms = 1'000;
 constexpr std::int64_t election_settles_ms = 15'000;
 /// How long they may take to report a connection that has just been opened or closed.
 constexpr std::int64_t connections_settle_ms = 3'000;
+/// A node whose rehearsal takes longer is left out.
+constexpr std::int64_t rehearsal_timeout_ms = 30'000;
 
-bool has_quorum_of(const ensemble_survey& nodes, bool orders::node_state::*property) {
+bool is_rehearsing(const orders::node_state& node) { return node.rehearsed.at == orders::rehearsal::stage::running; }
+
+bool has_quorum_of(const ensemble_survey& nodes, const std::function<bool(const orders::node_state&)>& property) {
   return std::ranges::any_of(nodes.states, [&](const orders::node_state& one) {
     return one.members.quorum(
-        nodes.ids_where([&](const auto& other) { return other.*property && other.data.mark == one.data.mark; }));
+        nodes.ids_where([&](const auto& other) { return property(other) && other.data.mark == one.data.mark; }));
   });
 }
 
@@ -44,8 +48,9 @@ bool replacement::has_settled() const {
   if (request_.kind != replacement_kind::recover_running)
     return nodes.hidden().empty() && (!now_.runs || nodes.serving_without(now_.here.id).empty());
   if (has_quorum_of(nodes, &orders::node_state::serving)) return true;
+  const auto can_elect = [](const orders::node_state& node) { return node.intact && !node.waits_for_space; };
   return nodes.ids_where(&orders::node_state::serving).empty() && nodes.hidden().empty() &&
-         !has_quorum_of(nodes, &orders::node_state::intact);
+         !has_quorum_of(nodes, can_elect);
 }
 
 const replacement_input& replacement::survey() {
@@ -54,12 +59,14 @@ const replacement_input& replacement::survey() {
   const auto first = members_to_ask(now_);
   const auto settles_ms =
       request_.kind == replacement_kind::recover_running ? election_settles_ms : connections_settle_ms;
-  for (std::optional<std::int64_t> due_ms;; env_.sleep_ms(reachable_nodes::poll_ms)) {
-    now_.nodes = nodes_.survey(first);
+  for (std::optional<std::int64_t> began_ms;; env_.sleep_ms(reachable_nodes::poll_ms)) {
+    now_.nodes = nodes_.survey(first, request_.kind != replacement_kind::recover_stopped);
     now_.runs = channel_.runs_here();
     now_.now_ms = env_.now_ms();
-    if (!due_ms) due_ms = now_.now_ms + settles_ms;
-    if (has_settled() || now_.now_ms >= *due_ms) break;
+    if (!began_ms) began_ms = now_.now_ms;
+    const auto waited_ms = now_.now_ms - *began_ms;
+    if (waited_ms < rehearsal_timeout_ms && std::ranges::any_of(now_.nodes.states, is_rehearsing)) continue;
+    if (has_settled() || waited_ms >= settles_ms) break;
   }
   // The survey may have waited for another command that has replaced the data.
   now_.directory = state_of_directory(env_, now_.here);
@@ -97,7 +104,10 @@ void replacement::prepare_restore(restore_request request, const progress& told)
   request.epoch_of_peers = plan_.epoch_of_nodes;
   request.repeatable = now_.here.peer_address && plan_.members.members.empty();
   plan_.restored = restore_.emplace(env_, request).plan(told);
+  // Only now is it known whose disk is too small.
+  now_.restored_tree_bytes = plan_.restored.restored->tree().memory_bytes();
   plan_.restored.restored.reset();
+  static_cast<replacement_plan&>(plan_) = plan_replacement(now_, request_);
   const auto& point = plan_.restored.point;
   plan_.lost_until = point.left_out_until;
   if (now_.nodes.find(now_.here.id) != nullptr) plan_.restored.replaced.clear();
@@ -128,12 +138,17 @@ void replacement::require_current_plan() {
   if (env_.now_ms() - now_.now_ms <= survey_lifetime_ms) return;
   replacement again(env_, channel_, request_);
   again.now_.repository = now_.repository;
+  again.now_.restored_tree_bytes = now_.restored_tree_bytes;
   again.plan_ = {plan_replacement(again.survey(), request_)};
   again.require_consent();
   const auto returned = again.now_.nodes.ids_where([this](const auto& node) { return !now_.nodes.find(node.id); });
   if (!returned.empty())
     throw std::runtime_error("the plan is outdated, because " + node_list_text(returned) +
                              " can be reached now. Nothing was changed; run this command again");
+  for (const auto& [id, reason] : again.plan_.left_out)
+    if (!plan_.left_out.contains(id))
+      throw std::runtime_error("the plan is outdated, because " + node_list_text({id}) + " cannot take new data now: " +
+                               reason + ". Nothing was changed; run this command again");
 }
 
 void replacement::while_paused(const std::function<void(const ordered_directory&)>& work) {
@@ -165,6 +180,8 @@ lineage replacement::restore(const orders::order& found, std::filesystem::path& 
   lineage founded;
   const auto write = [&](const std::filesystem::path& staged, persistence::medium& on, const progress& told) {
     const auto result = restore_.value().execute_in(staged, told);
+    if (const auto checkpoint = on.open(staged / "state" / "data.mdb", persistence::medium::mode::read))
+      require_room_for_checkpoint(now_.nodes, plan_, checkpoint->size());
     founded = {result.history, result.mark};
     if (found.members.voters() > 1) persistence::write_origin(staged, {make_zxid(result.epoch, 1), true}, on);
     if (!found.members.members.empty()) record_order(found, staged, now_.here.listed, on);
@@ -180,6 +197,7 @@ std::filesystem::path replacement::execute() {
   require_consent();
   if (plan_.awaits_lease) await_lease_expiry(env_, now_.repository.lease, now_.now_ms);
   require_current_plan();
+  for (const auto& node : plan_.left_out) nodes_.leave_out(node.first);
   nodes_.claim(plan_.source);
   const orders::order found{
       .what = orders::verb::found, .members = plan_.members, .wanted_voters = plan_.wanted_voters};

@@ -12,8 +12,61 @@ namespace {
 
 using orders::node_state;
 
-std::vector<node_id> answering(const ensemble_survey& nodes) {
-  return nodes.ids_where([](const node_state&) { return true; });
+using reasons_by_node = std::map<node_id, std::string>;
+
+std::string mib_text(std::uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }
+
+/// Empty if the node can follow, or has not rehearsed.
+std::string reason_to_leave_out(const orders::rehearsal& tried, std::uint64_t checkpoint_bytes) {
+  if (tried.at == orders::rehearsal::stage::none) return {};
+  if (tried.at == orders::rehearsal::stage::running) return "its check does not end, so its disk may hang";
+  if (!tried.problem.empty() || tried.room_bytes >= checkpoint_bytes) return tried.problem;
+  return "its disk has room for " + mib_text(tried.room_bytes) + " beside the present data, and the new tree needs " +
+         mib_text(checkpoint_bytes);
+}
+
+reasons_by_node unable_nodes(const ensemble_survey& nodes, std::uint64_t checkpoint_bytes) {
+  reasons_by_node unable;
+  for (const auto& node : nodes.states)
+    if (auto reason = reason_to_leave_out(node.rehearsed, checkpoint_bytes); !reason.empty())
+      unable[node.id] = std::move(reason);
+  return unable;
+}
+
+/// One line for each node.
+std::string inability_text(const reasons_by_node& unable) {
+  std::string text;
+  for (const auto& [id, reason] : unable) text += node_list_text({id}) + " cannot take new data: " + reason + "\n";
+  return text;
+}
+
+/// A checkpoint does not fill its pages completely.
+std::uint64_t estimated_checkpoint_bytes(const replacement_input& now, replacement_kind kind) {
+  auto tree_bytes = now.restored_tree_bytes;
+  if (kind != replacement_kind::restore)
+    for (const auto& node : now.nodes.states) tree_bytes = std::max(tree_bytes, node.tree_bytes);
+  return tree_bytes / 4 * 5;
+}
+
+/// Such an ensemble has lost nothing, and a recovery would end its sessions for no gain.
+void require_more_than_full_disks(const ensemble_survey& nodes) {
+  for (const auto& one : nodes.states) {
+    const auto is_fellow_voter = [&](const node_state& node) {
+      return node.intact && node.fenced_by == 0 && node.data.mark == one.data.mark && one.members.votes(node.id);
+    };
+    const auto full = nodes.ids_where([&](const auto& node) { return is_fellow_voter(node) && node.waits_for_space; });
+    if (!full.empty() && one.members.quorum(nodes.ids_where(is_fellow_voter)))
+      throw std::runtime_error("a majority of the voters runs with its data, but the disk is full on " +
+                               node_list_text(full) +
+                               ". Nothing was changed, and no recovery is needed: make room there, and the ensemble "
+                               "resumes by itself. `troupe status` shows what takes the space");
+  }
+}
+
+void require_able_own_node(const replacement_plan& plan, node_id own) {
+  if (plan.left_out.contains(own))
+    throw std::runtime_error(inability_text(plan.left_out) + "Nothing was changed; repair " + node_list_text({own}) +
+                             ", or run this command on the machine of another node");
 }
 
 /// A copy of the configuration on another machine names the real nodes, and gives no rights to their data.
@@ -113,7 +166,9 @@ void choose_source(replacement_plan& plan, const repository_view& repository, re
 void choose_members(replacement_plan& plan, const replacement_input& now, const node_state& planner, bool all_vote) {
   const auto& before = planner.members;
   const auto& addresses = now.nodes.addresses;
-  const auto takes_part = [&](node_id id) { return id == now.here.id || now.nodes.find(id) != nullptr; };
+  const auto takes_part = [&](node_id id) {
+    return id == now.here.id || (now.nodes.find(id) != nullptr && !plan.left_out.contains(id));
+  };
   const bool changes_votes =
       all_vote || std::ranges::any_of(before.members, [&](auto& one) { return !one.observer && !takes_part(one.id); });
   for (const auto& [id, address] : addresses) {
@@ -156,15 +211,32 @@ void plan_restore(replacement_plan& plan, const replacement_input& now, const no
   plan.replaces_serving = now.runs && !now.here.peer_address;
   if (!now.here.peer_address) return;
   plan.replaces_serving = !now.nodes.ids_where(&node_state::serving).empty();
-  auto present = answering(now.nodes);
+  auto present = now.nodes.ids_where([&](const node_state& node) { return !plan.left_out.contains(node.id); });
   if (!now.runs) present.push_back(now.here.id);
   // The voters that are left out must not be a quorum, or both would serve. This node may have missed a change of the members.
   if (own.members.quorum(present) && newest_node(now.nodes, own).members.quorum(present))
     return choose_members(plan, now, own, false);
   if (now.nodes.states.empty() && !now.here.listed.quorum(present)) return;
+  if (!plan.left_out.empty())
+    throw std::runtime_error(
+        inability_text(plan.left_out) + "A restore needs a majority of the voters, but only " +
+        node_list_text(present) +
+        " can take part. Nothing was changed; repair or start the other nodes, and run this command again");
   throw invalid_request("a restore needs a majority of the voters, but reaches only " + node_list_text(present) +
                         ". Nothing was changed; start the other nodes, with or without data. Only if they are gone "
                         "for good, run `troupe recover` first");
+}
+
+/// A node that is left out must not take the latest writes with it.
+node_id source_of_recovery(const replacement_plan& plan, const ensemble_survey& nodes, const node_state& newest) {
+  if (!plan.left_out.contains(newest.id)) return newest.id;
+  const auto equals = nodes.ids_where([&](const node_state& node) {
+    return !plan.left_out.contains(node.id) && !is_older(node.offered(), newest.offered());
+  });
+  if (!equals.empty()) return equals.front();
+  throw std::runtime_error(inability_text(plan.left_out) + "Nothing was changed, because " +
+                           node_list_text({newest.id}) +
+                           " has the latest writes. Repair that node, or stop it to recover without those writes");
 }
 
 void plan_recovery(replacement_plan& plan, const replacement_input& now, const node_state& own,
@@ -189,7 +261,7 @@ void plan_recovery(replacement_plan& plan, const replacement_input& now, const n
                                  : "no reachable node has data. Nothing was changed; use `troupe restore`, or `troupe "
                                    "recover --data` for the corrupt data of a stopped node");
   plan.first_epoch = first_epoch({{plan.epoch_of_nodes}, now.repository.last_epoch}, now.now_ms);
-  if (!plan.from_repository) plan.source = newest.id;
+  if (!plan.from_repository) plan.source = source_of_recovery(plan, now.nodes, newest);
   choose_members(plan, now, newest, true);
 }
 
@@ -230,7 +302,10 @@ replacement_plan plan_replacement(const replacement_input& now, const replacemen
   require_no_other_quorum(now, request.kind);
   require_all_answers(now, request.kind);
   require_drill_apart(now);
-  replacement_plan plan{.source = now.here.id};
+  if (request.kind == replacement_kind::recover_running) require_more_than_full_disks(now.nodes);
+  replacement_plan plan{.source = now.here.id,
+                        .left_out = unable_nodes(now.nodes, estimated_checkpoint_bytes(now, request.kind))};
+  require_able_own_node(plan, now.here.id);
   for (const auto& node : now.nodes.states)
     plan.epoch_of_nodes = std::max({plan.epoch_of_nodes, node.accepted_epoch, node.offered().epoch});
   const auto* answer = now.nodes.find(now.here.id);
@@ -241,6 +316,15 @@ replacement_plan plan_replacement(const replacement_input& now, const replacemen
     plan_recovery(plan, now, own, request);
   if (request.kind == replacement_kind::restore && !request.ignore_lease) guard_unreachable_nodes(plan, now, own);
   return plan;
+}
+
+void require_room_for_checkpoint(const ensemble_survey& nodes, const replacement_plan& plan,
+                                 std::uint64_t checkpoint_bytes) {
+  auto unable = unable_nodes(nodes, checkpoint_bytes);
+  std::erase_if(unable, [&](const auto& node) { return plan.left_out.contains(node.first); });
+  if (!unable.empty())
+    throw std::runtime_error(inability_text(unable) +
+                             "Nothing was changed; make room on that disk, or stop the node to restore without it");
 }
 
 first_restore_plan plan_first_restore(const local_node& here, bool has_data, const ensemble_survey& nodes) {

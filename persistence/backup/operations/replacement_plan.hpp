@@ -56,6 +56,7 @@ struct replacement_input {
   ensemble_survey nodes{};
   repository_view repository{};  ///< for a recovery, and for a restore that reaches only some nodes
   std::int64_t now_ms = 0;
+  std::uint64_t restored_tree_bytes = 0;  ///< in memory; 0: the backup has not been read
 
   bool reaches_only_some() const { return !nodes.states.empty() && nodes.absent.size() > nodes.absent.count(here.id); }
 };
@@ -74,7 +75,8 @@ struct replacement_plan {
   node_id source = 0;         ///< has the new history first
   zab::membership members{};  ///< none: those of the configuration files, which must all take part in the first epoch
   std::uint8_t wanted_voters = 0;
-  epoch_t epoch_of_nodes = 0;  ///< the highest that they have reported
+  epoch_t epoch_of_nodes = 0;                 ///< the highest that they have reported
+  std::map<node_id, std::string> left_out{};  ///< these nodes answer, but cannot take new data, for this reason
   bool replaces_serving = false;
   bool awaits_lease = false;  ///< the unreachable nodes may be alive until the repository's lease has expired
 
@@ -90,6 +92,9 @@ struct replacement_plan {
 
 /// A refusal throws std::runtime_error, or invalid_request if the operator has to change an option or make a choice.
 replacement_plan plan_replacement(const replacement_input&, const replacement_request&);
+
+/// The plan only estimates the size of the new data. Throws std::runtime_error if a node that takes part has no room for the real size.
+void require_room_for_checkpoint(const ensemble_survey&, const replacement_plan&, std::uint64_t checkpoint_bytes);
 
 struct first_restore_plan {
   std::string reason_to_skip{};

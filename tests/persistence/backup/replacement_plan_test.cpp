@@ -74,6 +74,53 @@ TEST_CASE_FIXTURE(planned_ensemble, "a recovery awaits a running lease only whil
   CHECK_FALSE(plan().awaits_lease);
 }
 
+TEST_CASE_FIXTURE(planned_ensemble, "a restore leaves out a node that cannot follow, as long as a majority can") {
+  using enum orders::rehearsal::stage;
+  request.kind = replacement_kind::restore;
+  now.restored_tree_bytes = 800;
+  run({1, 2, 3}, true);
+  auto& states = now.nodes.states;
+  CHECK(plan().left_out.empty());  // Nodes of release 0.9 do not rehearse.
+  states[2].rehearsed = {.at = done, .room_bytes = 1000};
+  CHECK(plan().left_out.empty());
+  CHECK_NOTHROW(require_room_for_checkpoint(now.nodes, plan(), 1000));
+  CHECK_THROWS(require_room_for_checkpoint(now.nodes, plan(), 1001));
+
+  SUBCASE("the tree does not fit") { states[2].rehearsed.room_bytes = 999; }
+  SUBCASE("the rehearsal has failed") { states[2].rehearsed.problem = "it would not start again"; }
+  SUBCASE("the rehearsal does not end") { states[2].rehearsed.at = running; }
+  CHECK(plan().left_out.contains(3));
+  CHECK(plan().members.voters() == 2);
+  CHECK(plan().wanted_voters == 3);
+  CHECK_NOTHROW(require_room_for_checkpoint(now.nodes, plan(), 1001));
+  states[1].rehearsed = states[2].rehearsed;
+  CHECK(refuses("needs a majority"));
+  states[0].rehearsed = states[2].rehearsed;
+  CHECK(refuses("machine of another node"));
+}
+
+TEST_CASE_FIXTURE(planned_ensemble, "a recovery leaves out a node that cannot follow, but never its later writes") {
+  run({1, 2}, false);
+  auto& unable = now.nodes.states[1];
+  unable.rehearsed = {.at = orders::rehearsal::stage::done, .problem = "its disk is full"};
+  CHECK(plan().source == 1);
+  CHECK(plan().members.voters() == 1);
+  ++unable.data.last;
+  CHECK(refuses("node 2 has the latest writes"));
+  run({3}, false);
+  now.nodes.states[2].data = now.nodes.states[1].data;
+  CHECK(plan().source == 3);
+}
+
+TEST_CASE_FIXTURE(planned_ensemble, "a recovery refuses if only full disks keep the voters from their quorum") {
+  run({1, 2}, false);
+  now.nodes.states[1].intact = true;
+  now.nodes.states[1].waits_for_space = true;
+  CHECK_NOTHROW(plan());
+  now.nodes.states[0].intact = true;
+  CHECK(refuses("the disk is full on node 2"));
+}
+
 TEST_CASE_FIXTURE(planned_ensemble, "a restore never makes a minority into a quorum") {
   request.kind = replacement_kind::restore;
   SUBCASE("a stopped node leaves the members to the files") { CHECK(plan().members.members.empty()); }

@@ -25,6 +25,14 @@ std::vector<node_id> members_in_role(const zab::membership& list, bool observer)
   return ids;
 }
 
+void print_left_out_nodes(const backup::replacement_plan& plan) {
+  for (const auto& [id, reason] : plan.left_out)
+    std::cout << "Left out: " << node_list_text({id}) << " cannot take new data: " << reason << "\n";
+  if (!plan.left_out.empty())
+    std::cout << "A node that is left out keeps its data, and stops serving. To let it join, repair it, run\n"
+                 "`touch DATA-DIR/resync` on its machine, and restart it.\n";
+}
+
 }  // namespace
 
 void print_restore_shortfall(const backup::restore_point& point) {
@@ -86,6 +94,7 @@ void print_restore_plan(const backup::replacement_input& now, const backup::anno
     std::cout << "Consider `troupe undelete / --delete --at=" << to_hex(point.zxid + 1)
               << "` first, with the writing clients stopped.\n"
                  "It writes the old values as new transactions, so sessions, locks and caches stay valid.\n";
+  print_left_out_nodes(plan);
   if (now.nodes.absent.size() == now.nodes.absent.count(now.here.id)) return;
   if (has_followers)
     std::cout << "The unreachable nodes join when they start without data, or after `touch DATA-DIR/resync`. Otherwise "
@@ -115,7 +124,9 @@ void print_recovery_plan(const backup::replacement_input& now, const backup::ann
   std::cout << "  Observers, once started without data: " << node_list_text(lost) << ".";
   if (plan.wanted_voters > plan.members.voters())
     std::cout << " Each then gets a vote, until there are " << int{plan.wanted_voters} << " voters.";
-  std::cout << "\nMake sure that the unreachable nodes are down. Behind a network partition they may go on serving.\n";
+  std::cout << "\n";
+  print_left_out_nodes(plan);
+  std::cout << "Make sure that the unreachable nodes are down. Behind a network partition they may go on serving.\n";
   if (plan.awaits_lease) print_lease_wait(now.repository.lease);
 }
 

@@ -97,11 +97,13 @@ void progress_line::draw_until_over() {
   if (drawn) std::fputs(erase_line, stderr);
 }
 
-progress_bar::caught_signals::caught_signals() : on_interrupt_(stop_at(SIGINT)), on_terminate_(stop_at(SIGTERM)) {}
+progress_bar::caught_signals::caught_signals()
+    : on_interrupt_(stop_at(SIGINT)), on_terminate_(stop_at(SIGTERM)), on_hangup_(stop_at(SIGHUP)) {}
 
 progress_bar::caught_signals::~caught_signals() {
   ::sigaction(SIGINT, &on_interrupt_, nullptr);
   ::sigaction(SIGTERM, &on_terminate_, nullptr);
+  ::sigaction(SIGHUP, &on_hangup_, nullptr);
   // The signal came behind the last step: the work is whole, and what would follow it is not wanted.
   if (told_to_stop && std::uncaught_exceptions() == 0) ::raise(SIGTERM);
 }

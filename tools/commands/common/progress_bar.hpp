@@ -42,7 +42,7 @@ class progress_line {
   std::thread drawer_;  ///< only on a terminal
 };
 
-/// While there is one, SIGINT and SIGTERM end the work by an exception at its next step, so that it takes away what is half
+/// While there is one, SIGINT, SIGTERM and SIGHUP end the work by an exception at its next step, so that it takes away what is half
 /// done. A second signal ends the process at once.
 class progress_bar {
  public:
@@ -63,6 +63,7 @@ class progress_bar {
    private:
     struct sigaction on_interrupt_;  ///< as it was before
     struct sigaction on_terminate_;
+    struct sigaction on_hangup_;
   };
 
   caught_signals signals_;  ///< may end the process when it goes: after the line
