@@ -1,6 +1,7 @@
 #include "actors/node/node.hpp"
 
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -15,7 +16,6 @@
 #include "actors/backup/last_archiving.hpp"
 #include "actors/config/conf_report.hpp"
 #include "actors/config/memory_limit.hpp"
-#include "actors/config/preflight.hpp"
 #include "actors/config/secret_files.hpp"
 #include "actors/extension/feed.hpp"
 #include "actors/extension/node_actors.hpp"
@@ -30,6 +30,7 @@
 #include "actors/mirror/stale_import.hpp"
 #include "actors/mirror/zookeeper_probe.hpp"
 #include "actors/node/check/background_checker.hpp"
+#include "actors/node/check/restart_check.hpp"
 #include "actors/node/checkpoint_request_watch.hpp"
 #include "actors/node/core_settings.hpp"
 #include "actors/node/core_wiring.hpp"
@@ -150,9 +151,10 @@ void require_threads_of_actor_system(const caf::actor_system_config& caf_config)
   if (!can_start_threads(workers + beside_workers)) throw std::runtime_error(std::string(thread_limit_message));
 }
 
+/// The peers are not asked, because they judge the node by the data that a restore or recovery is about to replace.
 std::vector<std::string> causes_of_failed_start(const reload_source& source) {
-  const auto on_disk = source.load();
-  return on_disk.errors.empty() ? unusable_files(on_disk.config) : on_disk.errors;
+  return check_restart(source.load, {.replaced_server = ::getpid(), .asks_peers = false, .checks_repository = false})
+      .errors;
 }
 
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
