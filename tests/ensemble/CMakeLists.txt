@@ -1,7 +1,7 @@
 # Ensembles of real processes, driven by the clients that people use. Each program starts and ends its own.
 if(TARGET troupe)
   add_custom_target(ensemble_tests)  # what they need
-  add_dependencies(ensemble_tests troupe bank)
+  add_dependencies(ensemble_tests troupe bank jobs)
   # Plug-ins for request_types.py, beside examples/request_type.
   foreach(plugin crashing faulty older wrong_abi no_plugin refused)
     add_library(plugin_${plugin} MODULE plugins/${plugin}.cpp)
@@ -10,6 +10,7 @@ if(TARGET troupe)
     add_dependencies(ensemble_tests plugin_${plugin})
   endforeach()
   set(arguments_request_types ${CMAKE_CURRENT_BINARY_DIR} ${CMAKE_BINARY_DIR}/examples/request_type)
+  set(arguments_call_acls $<TARGET_FILE:jobs>)
   set(arguments_plugin_faults $<TARGET_FILE:plugin_crashing>)
   set(arguments_tls_ports $<TARGET_FILE:ensemble_actor_tls>)
   set(arguments_large_host $<TARGET_FILE:large_host_shim>)

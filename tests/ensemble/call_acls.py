@@ -1,11 +1,14 @@
-"""Built-in request types protect the znodes that they create."""
+"""Built-in request types and the job scheduler's plug-in protect the znodes that they create: call_acls.py LIBJOBS."""
 
 import json
+import sys
 
 import harness
 import secured
 from kazoo.exceptions import NoAuthError
 from kazoo.security import CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, make_acl
+
+JOBS_PLUGIN = sys.argv.pop(1)
 
 
 def call(client, name, acl, **request):
@@ -24,6 +27,9 @@ def create_with_each_type(client, home, acl):
 
 
 class CallAcls(secured.SecuredTest):
+    settings = {"plugins": f'["{JOBS_PLUGIN}"]',
+                "actors": '[{name="requeuer", type="jobs.requeuer", leader-only=true, client-identity="x509:CN=app"}]'}
+
     def stranger(self):
         self.ensemble.tool("certs", "--dir=" + self.ensemble.directory, self._testMethodName[:60])
         return self.client(login=self._testMethodName[:60])
@@ -54,6 +60,28 @@ class CallAcls(secured.SecuredTest):
         self.assertEqual(owner.get_children(home), [])
         entry = call(owner, "troupe.lock", CREATOR_ALL_ACL, path=home)["entry"]
         self.assertEqual(call(self.stranger(), "troupe.lock", CREATOR_ALL_ACL, path=home)["watch"], entry)
+
+    def test_inherited_acl_copies_the_acl_of_the_parent_in_a_handler_and_in_a_custom_actor(self):
+        owner, worker, stranger = self.client(), self.client(), self.stranger()
+        acls = {folder: [make_acl("x509", "CN=app", all=True), make_acl("x509", "CN=reader-of-" + folder, read=True)]
+                for folder in ("waiting", "running", "owners")}
+        owner.create("/jobs")
+        for folder, acl in acls.items():
+            owner.create("/jobs/" + folder, acl=acl)
+        owner.create("/jobs/waiting/first", b"input")
+
+        def check(folder, name):
+            path = f"/jobs/{folder}/{name}"
+            for client in owner, stranger:
+                client.sync(path)
+            self.assertEqual(owner.get_acls(path)[0], acls[folder])
+            self.assertRaises(NoAuthError, stranger.set, path, b"0")
+
+        worker.create("/zookeeper/call/jobs.claim")
+        check("running", "first")
+        check("owners", "first")
+        worker.stop()
+        check("waiting", harness.wait_until(lambda: owner.get_children("/jobs/waiting"), "the custom actor requeues the job")[0])
 
 
 if __name__ == "__main__":
