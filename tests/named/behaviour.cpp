@@ -415,7 +415,7 @@ TEST_CASE("the log has the total of the dropped messages, and a stop reports wha
   const auto report = own.names.stop();
   CHECK(report.dropped_messages == 1);
   CHECK_FALSE(report.is_lossless());
-  CHECK(own.has_logged("(51 so far): the proxy has ended before it reached an actor"));
+  CHECK(own.has_logged("(51 so far): the proxy has ended before an actor could take the message"));
   CHECK(own.has_logged("messages dropped during the stop: 1;"));
 }
 

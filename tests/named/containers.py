@@ -15,6 +15,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import textwrap
 import time
 import unittest
 
@@ -288,6 +289,14 @@ class Containers(secured.SecuredTest):
         self.stop(customer)
         self.assertEqual(set(self.check_ends(customer)), {"replied"}, customer.lines("error")[:3])
         self.assertEqual(len(server.lines("handled")), len(customer.lines("replied")))
+
+    def test_a_program_does_not_start_with_a_file_that_cafs_module_cannot_load(self):
+        indented = pathlib.Path(self.directory, "indented.pem")
+        indented.write_text(textwrap.indent(pathlib.Path(self.ensemble.certificate("app")).read_text(), "  "))
+        done = subprocess.run([TRIAL, "peer", "", "ca=" + self.ensemble.ca, f"actor-certificate={indented}"],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, cwd=self.directory, timeout=120)
+        self.assertIn(f"{indented}: CAF's OpenSSL module cannot load this file", done.stderr)
+        self.assertEqual(done.stdout, "")
 
 
 if __name__ == "__main__":

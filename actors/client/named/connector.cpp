@@ -38,7 +38,7 @@ void post(const caf::actor_addr& receiver, std::function<void(connector_actor&)>
     alive->enqueue(task_message(std::move(run)), nullptr);
 }
 
-/// CAF 0.17 counts a dialed connection as silent since the clock's epoch, so its next heartbeat would end the handshake.
+/// CAF 0.17 does not set `last_seen` for a dialed connection, so its next timeout check would close the connection during the handshake.
 void restart_connection_timeout(const caf::actor& broker, caf::io::connection_handle connection) {
   broker.home_system().middleman().backend().post([broker, connection] {
     auto& state = *static_cast<caf::io::basp_broker*>(caf::actor_cast<caf::abstract_actor*>(broker));
@@ -229,7 +229,7 @@ class connector_actor final : public caf::event_based_actor {
     made.owner->on_connected(made.link, target);
   }
 
-  /// `remote` stands for the registry of its process. Returns a number for `confirmations_` if that registry is new.
+  /// Watches the registry that the actor `remote` belongs to. Returns its number in `confirmations_`, unless it is watched already.
   std::optional<ticket> watch_process(const caf::strong_actor_ptr& remote) {
     if (!remote || remote->node() == node()) return std::nullopt;
     const auto key = caf::actor_cast<caf::actor_addr>(remote);

@@ -186,7 +186,7 @@ struct registry::implementation {
     const auto log = log_for("registry");
     if (result.dropped_messages != 0)
       log("messages dropped during the stop: " + std::to_string(result.dropped_messages) +
-          "; the lines of the proxies have the reasons");
+          "; the log lines of the proxies give the reasons");
     std::string names;
     for (const auto& name : result.unconfirmed) append_item(names, ", ", name);
     if (!names.empty())

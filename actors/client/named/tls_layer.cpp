@@ -1,11 +1,12 @@
 /// TLS between named actors. The sessions of CAF's OpenSSL module do all of TLS, and this file attaches them to our sockets.
 ///
-/// The module's own middleman is not used. It connects without a timeout, spins during a handshake, and leaves the errors of one
-/// connection in OpenSSL's queue, where they make the next read of a healthy connection fail.
+/// The module's own middleman is not used. It connects without a timeout, and spins during a handshake. It also leaves the errors of
+/// one connection in OpenSSL's error queue, where they make the next read of a healthy connection fail.
 ///
 /// Only this file needs that module, so it is compiled alone, and linked only into programs that use TLS.
 
 #include <openssl/err.h>
+#include <openssl/ssl.h>
 
 #include <caf/actor_system_config.hpp>
 #include <caf/io/abstract_broker.hpp>
@@ -15,6 +16,7 @@
 #include <caf/io/network/stream.hpp>
 #include <caf/openssl/manager.hpp>
 #include <caf/openssl/session.hpp>
+#include <memory>
 #include <stdexcept>
 
 #include "actors/client/named/registry.hpp"
@@ -62,7 +64,7 @@ class session_stream final : public network::stream {
   bool must_read_more(int socket, std::size_t threshold) { return session_->must_read_more(socket, threshold); }
 
  private:
-  /// A read of no bytes advances the handshake, and is indeterminate once the handshake is complete.
+  /// A read of zero bytes advances the handshake. It returns `indeterminate` once the handshake is complete.
   rw_state shake_hands() {
     std::size_t count = 0;
     const auto state = with_own_errors([&] { return session_->read_some(count, fd(), nullptr, 0); });
@@ -151,7 +153,7 @@ class session_doorman final : public network::doorman_impl {
     try {
       accepted = open_session(parent()->system(), std::move(socket), true, nullptr);
     } catch (const std::runtime_error&) {
-      // The socket is closed, and the caller reports the failed handshake.
+      // The socket is closed, so the program that has dialed reports a failed handshake.
       ::ERR_clear_error();
       return true;
     }
@@ -176,9 +178,26 @@ class tls_layer final : public socket_layer {
   std::string explain_handshake(const std::string& error, const failure_code& failure) const override {
     const auto reason = openssl_reason(*failure);
     return "no TLS handshake: " + (reason.empty() ? error : reason) +
-           " (both programs need readable tls_options, and a valid certificate of a CA that the other one trusts)";
+           " (each program must be able to read the files of its tls_options, and needs a valid certificate from a CA "
+           "that the other program trusts)";
   }
 };
+
+/// Loads the files with the module's own calls, which are stricter than the client library: they refuse indented PEM blocks.
+void require_loadable_by_module(const std::string& ca, const std::string& certificate, const std::string& key) {
+  const std::unique_ptr<SSL_CTX, decltype(&::SSL_CTX_free)> context(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free);
+  if (!context) throw std::bad_alloc();
+  const auto require = [](int result, const std::string& file) {
+    if (result == 1) return;
+    const auto reason = openssl_reason(::ERR_get_error());
+    ::ERR_clear_error();
+    throw std::runtime_error(file + ": CAF's OpenSSL module cannot load this file (" + reason +
+                             "); use PEM blocks without indentation");
+  };
+  require(::SSL_CTX_load_verify_locations(context.get(), ca.c_str(), nullptr), ca);
+  require(::SSL_CTX_use_certificate_chain_file(context.get(), certificate.c_str()), certificate);
+  require(::SSL_CTX_use_PrivateKey_file(context.get(), key.c_str(), SSL_FILETYPE_PEM), key);
+}
 
 }  // namespace
 
@@ -186,11 +205,13 @@ caf::actor_system_config& prepare(caf::actor_system_config& config, const tls_op
   if (files.authorities.empty() || files.certificate.empty())
     throw std::invalid_argument("TLS between named actors needs tls_options::authorities and tls_options::certificate");
   // The module would notice an unusable file only at the first connection, and would not name the file.
-  io::tls_client_context(files.authorities, files.certificate, files.key);
+  const auto& key = files.key.empty() ? files.certificate : files.key;
+  io::tls_client_context(files.authorities, files.certificate, key);
+  require_loadable_by_module(files.authorities, files.certificate, key);
   prepare(config).load<caf::openssl::manager>();
   config.openssl_cafile = files.authorities;
   config.openssl_certificate = files.certificate;
-  config.openssl_key = files.key.empty() ? files.certificate : files.key;
+  config.openssl_key = key;
   static const tls_layer layer;
   use_tls_layer(config, layer);
   return config;

@@ -114,7 +114,7 @@ void router::close(router_effects& fx) {
   for (const auto& [number, request] : std::exchange(in_flight_, {}))
     fx.fail(number, client::code::connection_loss, "the proxy has ended before the reply");
   for (const auto& [number, message] : std::exchange(buffer_, {}))
-    fx.fail(number, refusal_.code, refusal_.why + " before it reached an actor");
+    fx.fail(number, refusal_.code, refusal_.why + " before an actor could take the message");
   broadcaster_.fail_all(refusal_, fx);
   lanes_.clear();
   backlogs_.clear();
