@@ -16,6 +16,10 @@
 namespace troupe::tls {
 namespace {
 
+constexpr const char* joined_der =
+    "has a revocation list in DER form beside other data; convert each such list with `openssl crl -inform DER` before "
+    "you join the lists";
+
 bool has_signed_list(const certificate_ptr& ca, const crl_ptr& list) {
   const bool is_valid = X509_CRL_verify(list.get(), X509_get0_pubkey(ca.get())) == 1;
   ERR_clear_error();
@@ -40,9 +44,7 @@ revocation_lists::revocation_lists(std::string_view bytes) {
   if (auto* list = d2i_X509_CRL(nullptr, &at, static_cast<long>(bytes.size()))) {
     lists_.emplace_back(list, X509_CRL_free);
     if (at == begin + bytes.size()) return;
-    throw std::runtime_error(
-        "has more data after its first revocation list; convert each list with `openssl crl -inform DER` before you "
-        "join them");
+    throw std::runtime_error(joined_der);
   }
   ERR_clear_error();
   const auto text = pem_text(bytes);
@@ -52,9 +54,12 @@ revocation_lists::revocation_lists(std::string_view bytes) {
   while (auto* list = PEM_read_bio_X509_CRL(in.get(), nullptr, nullptr, nullptr))
     lists_.emplace_back(list, X509_CRL_free);
   if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-    throw std::runtime_error("contains an invalid revocation list: " + io::last_tls_complaint());
+    throw std::runtime_error("contains an incomplete or invalid revocation list (" + io::last_tls_complaint() +
+                             "); copy the file again");
   ERR_clear_error();
   if (lists_.empty()) throw std::runtime_error("holds no certificate revocation list in PEM or DER form");
+  // OpenSSL skips everything outside the PEM blocks, so a list in DER would revoke nothing. Each one contains this byte.
+  if (text.find(static_cast<char>(V_ASN1_OBJECT)) != std::string::npos) throw std::runtime_error(joined_der);
 }
 
 void revocation_lists::check_signatures(const std::vector<certificate_ptr>& authorities) const {

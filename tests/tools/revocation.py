@@ -120,6 +120,17 @@ class OfOtherCas(CertificateTest):
         conf = self.configure(self.with_tls("node.pem", 'tls-ca = "issuing.crt"\ntls-crl = "list"'))
         self.assert_refused(harness.run("node", f"--config-file={conf}"), "'CN=issuing' is not signed by the trusted CA")
 
+    def test_a_list_that_is_cut_off_or_joined_in_der_form_is_refused(self):
+        first, second = ((self.dir / self.revocation_list(*names)).read_bytes() for names in (["root"], ["issuing", "app"]))
+        self.tool("openssl", "crl", "-in", "issuing.crl", "-outform", "DER", "-out", "issuing.der")
+        in_der = (self.dir / "issuing.der").read_bytes()
+        conf = self.configure(self.with_tls("node.pem", 'tls-ca = "root.crt"\ntls-crl = "list"'))
+        for content, why in (first + in_der, "in DER form beside"), (in_der + first, "in DER form beside"), (first + second[:-99], "incomplete"):
+            (self.dir / "list").write_bytes(content)
+            code, output, errors = harness.run("node", "--check", f"--config-file={conf}")
+            self.assertNotEqual(code, 0, output + errors)
+            self.assertIn(why, output + errors)
+
     def test_a_revoked_intermediate_ca_closes_full_and_resumed_connections(self):
         self.make("team", "root", CA)
         self.make("member", "team")
