@@ -83,7 +83,7 @@ void translate_client_tls(translation& to, const ensemble_facts& self) {
   const auto demand = lower_case(to.text("ssl.clientAuth", "need"));
   to.set_text("tls-client-certificates", demand, "ssl.clientAuth");
   const bool has_server_store = !to.text("ssl.server.trustStore.location").empty();
-  // Beside the server's own store, ssl.trustStore is only for ZooKeeper's clients, and its password must not be used.
+  // If ssl.server.trustStore is set, only ZooKeeper's clients use ssl.trustStore. So its password does not apply either.
   const std::string unused_store = has_server_store ? "ssl." : "ssl.server.";
   for (const auto* part : {"location", "password", "passwordPath"}) to.find(unused_store + "trustStore." + part);
   if (!translate_trust_store(to, has_server_store ? "ssl.server." : "ssl.", "tls-") && demand != "none")
@@ -104,11 +104,11 @@ void translate_peer_tls(translation& to) {
     to.refuse(asked_by, "ssl.quorum.trustStore.location is missing: name the store with the CA of the nodes");
   if (shares_port) to.set_flag("peer-tls-required", false, "portUnification");
   to.copy_flag("ssl.quorum.hostnameVerification", "peer-tls-verify-names");
+  // Release 0.9 starts with this pair of keys, so it is not refused.
   if (!to.peek("ssl.quorum.server.trustStore.location").empty() && !to.is_true("ssl.quorum.hostnameVerification", true))
-    to.refuse(
-        *to.find("ssl.quorum.hostnameVerification"),
-        "Troupe checks all peers against ssl.quorum.trustStore, and not against ssl.quorum.server.trustStore, so "
-        "any certificate of that store would pass as a node's: remove this key, or ssl.quorum.server.trustStore.*");
+    to.remarks.push_back(to.find("ssl.quorum.hostnameVerification")->place +
+                         " is false, and Troupe does not use ssl.quorum.server.trustStore, so any client certificate "
+                         "of a CA in ssl.quorum.trustStore can act as a node; enable hostname verification");
   translate_negotiation(to, "ssl.quorum.", "peer-tls-");
 }
 

@@ -78,7 +78,7 @@ void present_certificate(SSL_CTX* c, const std::string& file, const std::string&
     ERR_clear_error();
     throw std::runtime_error(file +
                              ": holds no key of that certificate; if the key is in another file, name it too "
-                             "(--tls-key=FILE of a command)");
+                             "(in a command: --tls-key=FILE or --zookeeper-tls-key=FILE)");
   }
   if (!key || SSL_CTX_use_PrivateKey(c, key.get()) != 1 || SSL_CTX_check_private_key(c) != 1)
     refuse(key_file, "key of that certificate");

@@ -4,6 +4,8 @@ import contextlib
 import json
 import os
 import resource
+import socket
+import ssl
 import subprocess
 import textwrap
 import threading
@@ -97,6 +99,32 @@ class Peers(CompanyTest):
         self.start(self.with_tls("server.pem", ASKS_CLIENTS))
         self.assertEqual([self.served_by(shows=name) for name in ("app.pem", "server.pem")], ["server", None])
 
+    def test_the_mirror_sends_the_server_name(self):
+        names = []
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.dir / "node.pem")
+        context.sni_callback = lambda _socket, name, _context: names.append(name)
+        with socket.create_server(("127.0.0.1", 0)) as zookeeper:
+            zookeeper.settimeout(harness.PATIENCE_S)
+            conf = self.configure(f'mirror = "localhost:{zookeeper.getsockname()[1]}"\nsuper-digest = "super:{"A" * 27}="\n'
+                                  'mirror-tls-certificate = "app.pem"\nmirror-tls-ca = "issuing.crt"')
+            self.spawn(f"--config-file={conf}")
+            with zookeeper.accept()[0] as caller, contextlib.suppress(OSError):
+                caller.settimeout(harness.PATIENCE_S)
+                context.wrap_socket(caller, server_side=True).close()
+        self.assertEqual(names, ["localhost"])
+
+    def test_a_trust_store_for_dialing_peers_does_not_stop_the_start(self):
+        zoo_cfg = self.write(f"dataDir={self.dir}/zoo\nclientPort={self.port}\nsslQuorum=true\nssl.quorum.hostnameVerification=false\n"
+                             + "".join(f"server.{n}=127.0.0.1:{self.port + n}:{self.port + 2 + n}\n" for n in (1, 2))
+                             + "ssl.quorum.keyStore.location=node.pem\nssl.quorum.trustStore.location=root.crt\n"
+                             "ssl.quorum.server.trustStore.location=issuing.crt\n", "zoo.cfg")
+        (self.dir / "zoo").mkdir()
+        self.write("1\n", "zoo/myid")
+        code, _, remarks = harness.run("node", f"--zoo-cfg={zoo_cfg}", "--print-config", cwd=self.dir)
+        self.assertEqual(code, 0, remarks)
+        self.assertIn("can act as a node", remarks)
+
     def test_a_host_name_may_end_in_a_dot(self):
         # Only the nodes see this hosts file, so that no name server is asked.
         hosts = self.write("127.0.0.1 localhost localhost.\n", "hosts")
@@ -146,6 +174,9 @@ class Clients(CompanyTest):
         self.assertEqual(self.command("status", f"--server=127.0.0.1:{self.secure}", *files)[0], 0)
         self.assertIn("--tls-key=FILE", self.cli(files[0], "whoami")[2])
         self.assertEqual(self.cli(files[1], "whoami")[0], 2)
+        check = "migrate", "check", f"--zookeeper=127.0.0.1:{self.secure}", "--zookeeper-tls-ca=issuing.crt", "--zookeeper-tls-certificate=app.crt"
+        self.assertIn("is a Troupe node", "".join(harness.run(*check, "--zookeeper-tls-key=app.key", cwd=self.dir)[1:]))
+        self.assertIn("--zookeeper-tls-key", "".join(harness.run(*check, cwd=self.dir)[1:]))
 
     def test_every_certificate_of_a_pem_file_is_read_or_reported(self):
         self.make("other", None, CA)
