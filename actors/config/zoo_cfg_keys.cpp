@@ -81,7 +81,7 @@ constexpr key_row all_rows[] = {
     {"ssl.trustStore.location ssl.trustStore.password ssl.trustStore.passwordPath", file_or_flag, honoured,
      "`tls-ca`, `tls-ca-password`, `tls-ca-password-file`"},
     {"ssl.server.trustStore.location ssl.server.trustStore.password ssl.server.trustStore.passwordPath", file_or_flag,
-     honoured, "the same, in place of `ssl.trustStore.*`"},
+     honoured, "`tls-ca`, `tls-ca-password`, `tls-ca-password-file`; they take precedence over `ssl.trustStore.*`"},
     {"ssl.clientAuth", file_or_flag, honoured, "`tls-client-certificates`; the default is `need`"},
     {"ssl.protocol ssl.enabledProtocols ssl.ciphersuites", file_or_flag, honoured, "`tls-protocols`, `tls-ciphers`"},
     {"sslQuorum", file_or_flag, honoured, "[TLS between nodes](security.md#peer-connections)"},
@@ -181,8 +181,8 @@ constexpr key_row all_rows[] = {
     {"ssl.quorum.client.keyStore.location ssl.quorum.client.keyStore.password ssl.quorum.client.keyStore.passwordPath "
      "ssl.quorum.server.trustStore.location ssl.quorum.server.trustStore.password ssl.quorum.server.trustStore.passwordPath",
      file_or_flag, no_effect,
-     "a node that dials also presents `ssl.quorum.keyStore`, whose certificate needs no clientAuth, and its peers check it "
-     "against `ssl.quorum.trustStore` and its host name"},
+     "both ends of a peer connection use `ssl.quorum.keyStore` and `ssl.quorum.trustStore`; a node's certificate does not "
+     "need the key usage clientAuth"},
     {"fips-mode", file_or_flag, no_effect, "OpenSSL's configuration decides which algorithms are allowed"},
     {"audit.impl.class", file_or_flag, no_effect, "the audit log goes to the server log, or to the file in `audit`"},
     {"admin.snapshot.enabled admin.restore.enabled admin.rateLimiterIntervalInMS IPAuthenticationProvider.usexforwardedfor",

@@ -102,7 +102,7 @@ int choose_keys(SSL* ssl, unsigned char* name, unsigned char* start, EVP_CIPHER_
 
 constexpr std::size_t fingerprint_bytes = 32;
 
-/// The part of a ticket's data that follows its end: the fingerprint of the trusted CA, and the intermediate CAs in DER.
+/// The part of a ticket's data that follows the expiry: the fingerprint of the trusted CA, and the intermediate CAs in DER.
 std::string encode_issuers(const STACK_OF(X509) * chain) {
   const int count = sk_X509_num(chain);
   if (count <= 0) return {};
@@ -128,7 +128,7 @@ std::string_view encoded_issuers(const SSL& ssl) {
   return end_of_time == std::string_view::npos ? std::string_view() : all.substr(end_of_time + 1);
 }
 
-/// Writes into a ticket that is being made when it ends, and the issuers. A renewed one has those of the first.
+/// Writes the expiry and the issuers into a new ticket. A renewed ticket keeps the values of the first.
 int set_end(SSL* ssl, void*) {
   if (SSL_session_reused(ssl) == 1) return 1;
   std::int64_t end_s = std::time(nullptr) + valid_s;

@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t max_handshakes = 1'000;  ///< under way; others wait in the kernel's queue
 constexpr std::int64_t handshake_ms = 10'000;  ///< as long as the gateway gives a client for its first request
 constexpr const char* timed_out = "the TLS handshake timed out";
-constexpr std::size_t max_adopted = 5'000;  ///< that are silent or in their handshake
+constexpr std::size_t max_adopted = 5'000;  ///< connections that are silent or in a handshake
 constexpr char handshake_record = 0x16;     ///< no frame length and no four-letter word begins with it
 constexpr int accepts_per_turn = 64;
 
@@ -58,7 +58,8 @@ void tls_port::on_ready(int fd, std::uint32_t) {
 void tls_port::adopt(unique_fd fd, io::peer_name peer) {
   loop_.post([this, held = std::make_shared<silent_caller>(silent_caller{std::move(fd), {std::move(peer), 0}})] {
     if (silent_.size() + callers_.size() >= max_adopted)
-      return tell_refusal(held->who.peer, "too many clients have not sent anything yet, or are in their handshake");
+      return tell_refusal(held->who.peer,
+                          "too many clients have not sent anything yet, or have not completed their handshake");
     const int number = held->fd.get();
     held->who.deadline_ms = loop_.now_ms() + handshake_ms;
     io::no_delay(number);
@@ -134,9 +135,10 @@ void tls_port::serve(shaken& s, const io::peer_name& peer) {
   const auto* shown = SSL_get0_peer_certificate(s.secured->ssl());
   auto identity = shown != nullptr ? identity_of(*shown) : std::string();
   if (shown != nullptr && identity.empty() && may_log()) {
-    spdlog::warn(fmt::format(
-        "{}: the certificate of {}:{} gives its client no identity; issue one with a subject, a URI or a DNS name",
-        around_.name, peer.address, peer.port));
+    spdlog::warn(
+        fmt::format("{}: the certificate of {}:{} gives its client no identity; issue a certificate with a subject, a "
+                    "URI or a DNS name",
+                    around_.name, peer.address, peer.port));
   }
   around_.take(std::move(s), peer, std::move(identity));
 }

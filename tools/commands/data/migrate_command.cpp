@@ -328,7 +328,7 @@ CLI::Option* add_zookeeper_options(CLI::App& command, ensemble_options& to) {
       ->type_name("FILE");
   command
       .add_option("--zookeeper-tls-certificate", to.tls.certificate,
-                  "the client certificate for ZooKeeper, with its key")
+                  "the client certificate for ZooKeeper, with its key unless --zookeeper-tls-key is given")
       ->type_name("FILE")
       ->needs("--zookeeper-tls-ca");
   command.add_option("--zookeeper-tls-key", to.tls.key, "the key of that certificate, if it is in a separate file")

@@ -66,7 +66,7 @@ struct node_options {
 constexpr std::size_t log_queue_lines = 8192;
 /// Descriptors that are neither connections of clients nor of peers: databases, handshakes, the I/O thread, some to spare.
 constexpr rlim_t other_descriptors = 192;
-/// That part of them which no connection of a client may ever have, for the files that the node opens while it runs.
+/// Clients can never take this many of the other descriptors. The node needs them for the files that it opens while it runs.
 constexpr rlim_t reserved_descriptors = 64;
 
 /// From here on SIGTERM and SIGINT wait for the node's own handling, in every thread that is started later.

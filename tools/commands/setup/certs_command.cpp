@@ -44,16 +44,19 @@ int revoke_certificates(const certs_options& o) {
     files.insert(files.end(), one.files.begin(), one.files.end());
   }
   std::ranges::sort(files);
-  for (const auto& file : files) std::cout << "Do not use " << printable(file.string()) << " any more.\n";
+  for (const auto& file : files) std::cout << printable(file.string()) << " holds a revoked certificate.\n";
   const auto directory = status::shell_word(o.directory.string());
   std::cout << "\nThe revocation list is " << (o.directory / setup::revocation_file).string()
             << ". It has no effect until the nodes have it.\n";
   if (std::filesystem::exists(o.directory / setup::members_file)) {
-    std::cout << "Run `troupe init --dir=" << directory << "`, and the lines that it prints. It adds the list to the "
-              << "nodes' files,\nand gives new keys to revoked nodes, admin and app.\n";
+    std::cout
+        << "Run `troupe init --dir=" << directory << "`, and then the lines that it prints. They install the list "
+        << "on the nodes.\nThat command also replaces a revoked certificate of a node, of admin or of app. For any "
+        << "other client,\n`troupe certs --dir=" << directory << " NAME` issues a certificate with a new key.\n";
   } else {
-    std::cout << "Copy it to each node, name it in `tls-crl`, and reload. First replace a revoked certificate that a "
-              << "node uses;\n`troupe certs --dir=" << directory << " NAME` issues one with a new key.\n";
+    std::cout << "If a node uses a revoked certificate, replace that certificate first:\n`troupe certs --dir="
+              << directory << " NAME` issues a certificate with a new key.\n"
+              << "Then copy the list to each node, name it in `tls-crl`, and reload the node.\n";
   }
   return std::cout.flush() ? 0 : 1;
 }
@@ -80,7 +83,7 @@ run_command add_certs(CLI::App& app) {
   auto* command =
       app.add_subcommand("certs",
                          "Issues TLS certificates for nodes and clients. The first run creates a CA in the directory.\n"
-                         "To renew a certificate, run the command again with its name. --revoke revokes certificates.");
+                         "To renew a certificate, run the command again with its name. To revoke it, add --revoke.");
   command
       ->add_option("--dir", options->directory,
                    "directory for NAME.pem (certificate and key) and the CA's ca.pem and ca.key")
@@ -88,10 +91,9 @@ run_command add_certs(CLI::App& app) {
       ->required();
   command->add_option("--days", options->days, "validity of the certificates in days (default: 365)")->type_name("N");
   command
-      ->add_flag(
-          "--revoke", options->revokes,
-          "adds all certificates of each NAME to the revocation list DIR/ca.crl; the path of a file in place of a "
-          "NAME revokes only the certificates with that file's key")
+      ->add_flag("--revoke", options->revokes,
+                 "adds all certificates of each NAME to the revocation list DIR/ca.crl; if NAME is the path of a "
+                 "certificate, adds only the certificates that have the same key")
       ->excludes("--days");
   command->add_option("name", options->names, "host names or IP addresses of nodes, or names of clients")
       ->type_name("NAME")
