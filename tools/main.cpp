@@ -122,6 +122,22 @@ std::vector<std::string> resolve_subcommands(const CLI::App& program, std::vecto
   return words;
 }
 
+/// CLI11 reads the environment for all subcommands, also for those that are not run. Subcommands share their option variables, so the
+/// environment would overwrite an option of the command line. Therefore only a subcommand that is run gets its environment variables.
+void defer_environment_variables(CLI::App& parent) {
+  for (auto* command : parent.get_subcommands([](CLI::App*) { return true; })) {
+    std::map<CLI::Option*, std::string> variables;
+    for (auto* option : command->get_options()) {
+      variables[option] = option->get_envname();
+      option->envname("");
+    }
+    command->preparse_callback([variables](std::size_t) {
+      for (const auto& [option, name] : variables) option->envname(name);
+    });
+    defer_environment_variables(*command);
+  }
+}
+
 /// Another major release of LMDB reports intact files as invalid, so a node would set its data aside as corrupt. The build checks the
 /// release too (cmake/lmdb.cmake), but the shared library can be replaced afterwards.
 void require_supported_lmdb() {
@@ -155,6 +171,7 @@ int parse_and_run(int argc, char** argv) {
   if (first.starts_with("--update-reference=")) return tools::update_reference(app, value);
   auto words = resolve_subcommands(app, {argv + 1, argv + argc});
   std::ranges::reverse(words);  // CLI11 takes the words from the end.
+  defer_environment_variables(app);
   try {
     app.parse(words);
   } catch (const CLI::ParseError& e) {

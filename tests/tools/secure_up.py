@@ -1,7 +1,9 @@
 """`troupe up --secure`, and the forms of TLS that tests/support/secured.py derives from it."""
 
+import os
 import socket
 import ssl
+import unittest.mock
 import urllib.request
 
 import harness
@@ -17,6 +19,16 @@ class SecureUp(secured.SecuredTest):
             for client in ("admin", "app"):
                 output = self.ensemble.tool("cli", "--server=" + self.ensemble.host(node), *self.ensemble.login(client), "whoami")
                 self.assertIn("x509: CN=" + client, output)
+
+    def test_an_option_wins_over_its_variable_in_nested_subcommands(self):
+        server = "--server=" + self.ensemble.connect
+        variables = {"TROUPE_TLS_CA": self.ensemble.ca, "TROUPE_TLS_CERTIFICATE": self.ensemble.certificate("admin")}
+        with unittest.mock.patch.dict(os.environ, variables):
+            for command in ("member", "remove", "3"), ("limit", "set", "/app", "--requests=5"):
+                code, _, errors = harness.run(*command, server, "--tls-certificate=" + self.ensemble.certificate("app"))
+                self.assertNotEqual(code, 0, command)
+                self.assertIn("superuser", errors)
+            self.assertEqual(harness.run("limit", "set", "/app", "--requests=5", server)[0], 0)
 
     def test_a_client_without_a_certificate_gets_no_answer(self):
         with self.assertRaises((ssl.SSLError, ConnectionError)), self.ensemble.open_socket(1, client=None) as connection:
