@@ -151,10 +151,9 @@ void require_threads_of_actor_system(const caf::actor_system_config& caf_config)
   if (!can_start_threads(workers + beside_workers)) throw std::runtime_error(std::string(thread_limit_message));
 }
 
-/// The peers are not asked, because they judge the node by the data that a restore or recovery is about to replace.
-std::vector<std::string> causes_of_failed_start(const reload_source& source) {
-  return check_restart(source.load, {.replaced_server = ::getpid(), .asks_peers = false, .checks_repository = false})
-      .errors;
+/// A node can follow a restore or a recovery without its backup repository.
+check_result check_restart_for_order(const reload_source& source) {
+  return check_restart(source.load, {.replaced_server = ::getpid(), .checks_repository = false});
 }
 
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }
@@ -172,7 +171,7 @@ class node_process {
         env_(config.data_dir),
         files_(config.data_dir, addresses_in_file(file, config)),
         gate_(std::move(past), env_.monotonic_ms()),
-        rehearsals_(config.data_dir, [&source] { return causes_of_failed_start(source); }),
+        rehearsals_(config.data_dir, [&source] { return check_restart_for_order(source); }),
         system_(caf_config),
         more_threads_(system_, std::max<std::size_t>(config.io_threads, 1) - 1, end_at_once),
         mirror_thread_(system_, has_mirror ? 1 : 0, end_at_once),
@@ -253,7 +252,7 @@ class node_process {
     const auto given = orders::decode_order(order);
     auto state = gate_.on_order(given, observed_state(view, links), env_.monotonic_ms());
     if (given.what == orders::verb::describe && given.ticket != 0 && !state.restarting)
-      state.rehearsed = rehearsals_.result_for(given.ticket);
+      state.rehearsed = rehearsals_.result_for(given.ticket, state.connected);
     if (const auto verdict = gate_.take_verdict()) report_order(*verdict, from, audit_.get());
     if (gate_.accepted()) restart_for_command();
     return encode(state);

@@ -18,13 +18,24 @@ using rehearsal_stage = orders::rehearsal::stage;
 constexpr std::uint64_t empty_node_bytes = 24 * health::disk_budget::mib;
 constexpr std::uint64_t empty_node_inodes = 32;
 
-/// The start that carries out the order logs the same warnings.
+/// Drops warnings, because the node logs them again when it carries out the real order.
 class rehearsing_node final : public backup::local_directories {
  public:
   void warn(const std::string&) override {}
 };
 
 orders::rehearsal failed_rehearsal(std::string problem) { return {rehearsal_stage::done, std::move(problem)}; }
+
+/// Returns an empty text if the node would start and reach its peers. Only the refusal of a connected peer counts: that peer accepts
+/// the node's data, so it objects to a changed secret or certificate. Other peers may object to the data that is about to be replaced.
+std::string restart_problem(const check_result& checked, const std::vector<node_id>& connected_peers) {
+  if (!checked.errors.empty()) return "it would not start again: " + checked.errors.front();
+  if (!checked.accepting_peers.empty()) return {};
+  for (const auto& [peer, reason] : checked.refusals)
+    if (std::ranges::count(connected_peers, peer) != 0)
+      return "it could not connect to node " + std::to_string(peer) + " after a restart: " + reason;
+  return {};
+}
 
 }  // namespace
 
@@ -48,7 +59,7 @@ orders::rehearsal rehearse_disk_space(const health::volumes& on) {
   return {.at = rehearsal_stage::done, .room_bytes = available_on(on.checkpoint) - needed_on(on.checkpoint)};
 }
 
-orders::rehearsal order_rehearsals::result_for(std::uint64_t ticket) {
+orders::rehearsal order_rehearsals::result_for(std::uint64_t ticket, const std::vector<node_id>& connected_peers) {
   constexpr std::size_t max_results = 16;
   if (running_.valid() && running_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
     if (results_.size() == max_results) results_.clear();
@@ -57,7 +68,7 @@ orders::rehearsal order_rehearsals::result_for(std::uint64_t ticket) {
   if (const auto known = results_.find(ticket); known != results_.end()) return known->second;
   if (running_.valid()) return {.at = rehearsal_stage::running};
   try {
-    running_ = std::async(std::launch::async, [this] { return rehearse(); });
+    running_ = std::async(std::launch::async, [this, connected_peers] { return rehearse(connected_peers); });
   } catch (const std::system_error& e) {
     return failed_rehearsal(std::string("it cannot start a thread: ") + e.what());
   }
@@ -65,10 +76,10 @@ orders::rehearsal order_rehearsals::result_for(std::uint64_t ticket) {
   return {.at = rehearsal_stage::running};
 }
 
-orders::rehearsal order_rehearsals::rehearse() const try {
+orders::rehearsal order_rehearsals::rehearse(const std::vector<node_id>& connected_peers) const try {
   // The node restarts for the order, and reads its configuration again.
-  if (const auto causes = check_start_(); !causes.empty())
-    return failed_rehearsal("it would not start again: " + causes.front());
+  if (auto problem = restart_problem(check_start_(), connected_peers); !problem.empty())
+    return failed_rehearsal(std::move(problem));
   rehearsing_node machine;
   try {
     // This comes first, because it removes what an interrupted command has left, and so frees space.

@@ -1,5 +1,5 @@
 #pragma once
-/// Tries whether this node could follow a restore or a recovery, before any node sets its data aside (cluster/orders/README.md).
+/// Tests whether this node could follow a restore or a recovery, before any node sets its data aside (cluster/orders/README.md).
 
 #include <cstdint>
 #include <filesystem>
@@ -9,28 +9,29 @@
 #include <string>
 #include <vector>
 
+#include "actors/node/check/restart_check.hpp"
 #include "cluster/health/disk_budget.hpp"
 #include "cluster/orders/order.hpp"
 
 namespace troupe::actors {
 
-/// The part of a rehearsal that follows from the free space. Pure.
+/// Decides whether the volumes have room for new data, and how much. It does no I/O.
 orders::rehearsal rehearse_disk_space(const health::volumes&);
 
 /// A rehearsal writes to the disk, so it runs on a thread of its own. The destructor waits for that thread.
 class order_rehearsals {
  public:
-  /// Returns why the node would not start again, one line for each cause. It is called on the rehearsal's thread.
-  using start_check = std::function<std::vector<std::string>()>;
+  /// Runs the restart check. It is called on the rehearsal's thread.
+  using start_check = std::function<check_result()>;
 
   order_rehearsals(std::filesystem::path data_dir, start_check check)
       : data_dir_(std::move(data_dir)), check_start_(std::move(check)) {}
 
   /// Does not block. Each ticket gets a rehearsal of its own, so that a repeated command sees what the operator has repaired.
-  orders::rehearsal result_for(std::uint64_t ticket);
+  orders::rehearsal result_for(std::uint64_t ticket, const std::vector<node_id>& connected_peers);
 
  private:
-  orders::rehearsal rehearse() const;
+  orders::rehearsal rehearse(const std::vector<node_id>& connected_peers) const;
 
   std::filesystem::path data_dir_;
   start_check check_start_;

@@ -140,6 +140,26 @@ class UnableNodes(unittest.TestCase):
         self.create(3, "/last/child")
         harness.wait_until(lambda: e.mode(2) not in ("follower", "leader"), "node 2 no longer serves the old tree")
 
+    def test_nodes_below_min_free_space_follow_if_the_new_data_fits(self):
+        for node in NODES:
+            self.fill(node, leaving_bytes=30 * MIB)
+        self.assertNotIn("Left out", self.restore(1))
+        self.ensemble.wait_for_all()
+        for node in NODES:
+            with self.client(node) as client:
+                self.assertTrue(client.exists("/kept"))
+
+    def test_a_node_whose_peers_would_refuse_it_after_its_restart_is_left_out(self):
+        e = self.ensemble
+        secret = pathlib.Path(e.path(2, "other-secret"))
+        secret.touch(0o600)
+        secret.write_text(os.urandom(32).hex())
+        os.chown(secret, NOBODY, NOBODY)
+        e.configure(2, {"peer-secret": f'"{secret}"'})
+        self.assertRegex(self.restore(1), "Left out: node 2 cannot take new data: it could not connect to node . after a restart: .*secret")
+        self.assertEqual(self.nodes_with_data_set_aside(), [1, 3])
+        self.create(3, "/kept/child")
+
 
 if __name__ == "__main__":
     harness.main()
