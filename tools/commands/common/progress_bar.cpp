@@ -24,7 +24,8 @@ struct sigaction stop_at(int number) {
   ::sigaction(number, nullptr, &before);
   struct sigaction action {};
   action.sa_handler = [](int) { told_to_stop = true; };
-  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+  // A lost terminal causes two hangups, one from the shell and one from the kernel. The second must not end the cleanup.
+  action.sa_flags = number == SIGHUP ? SA_RESTART : static_cast<int>(SA_RESETHAND | SA_RESTART);
   if (before.sa_handler != SIG_IGN) ::sigaction(number, &action, nullptr);
   return before;
 }

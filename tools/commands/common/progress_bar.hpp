@@ -42,8 +42,8 @@ class progress_line {
   std::thread drawer_;  ///< only on a terminal
 };
 
-/// While there is one, SIGINT, SIGTERM and SIGHUP end the work by an exception at its next step, so that it takes away what is half
-/// done. A second signal ends the process at once.
+/// While a progress bar exists, SIGINT, SIGTERM and SIGHUP make the next step of the work throw, so that the work removes its partial
+/// results. A second SIGINT or SIGTERM ends the process at once.
 class progress_bar {
  public:
   explicit progress_bar(std::string what) : line_(std::move(what)) {}
