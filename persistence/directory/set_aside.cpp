@@ -63,7 +63,7 @@ void stage(const fs::path& staged, const data_writer& write, const fs::path& com
 }
 
 /// Root gives the staged data to the node's user only when that data is complete. So the node may be unable to remove what an
-/// interrupted command has left, but it can rename the folder. The next command of root removes it.
+/// interrupted command has left, but it can rename the folder. The next command that root runs removes it.
 void clear_staging_area(const fs::path& directory, volume& on) {
   for (const auto& name : on.list(directory))
     if (name.starts_with(abandoned_prefix)) discard(directory / name, on);

@@ -19,10 +19,11 @@ std::string mib_text(std::uint64_t bytes) { return std::to_string(bytes >> 20) +
 /// Empty if the node can follow, or has not rehearsed.
 std::string reason_to_leave_out(const orders::rehearsal& tried, std::uint64_t checkpoint_bytes) {
   if (tried.at == orders::rehearsal::stage::none) return {};
-  if (tried.at == orders::rehearsal::stage::running) return "its check does not end, so its disk may hang";
+  if (tried.at == orders::rehearsal::stage::running)
+    return "it has not finished its checks in time; its disk may be hanging";
   if (!tried.problem.empty() || tried.room_bytes >= checkpoint_bytes) return tried.problem;
-  return "its disk has room for " + mib_text(tried.room_bytes) + " beside the present data, and the new tree needs " +
-         mib_text(checkpoint_bytes);
+  return "its disk has room for " + mib_text(tried.room_bytes) +
+         " in addition to the present data, but the new tree needs " + mib_text(checkpoint_bytes);
 }
 
 reasons_by_node unable_nodes(const ensemble_survey& nodes, std::uint64_t checkpoint_bytes) {
@@ -48,7 +49,7 @@ std::uint64_t estimated_checkpoint_bytes(const replacement_input& now, replaceme
   return tree_bytes / 4 * 5;
 }
 
-/// Such an ensemble has lost nothing, and a recovery would end its sessions for no gain.
+/// If only full disks prevent a quorum, the ensemble has lost nothing. A recovery would end its sessions for no gain.
 void require_more_than_full_disks(const ensemble_survey& nodes) {
   for (const auto& one : nodes.states) {
     const auto is_fellow_voter = [&](const node_state& node) {
@@ -56,10 +57,11 @@ void require_more_than_full_disks(const ensemble_survey& nodes) {
     };
     const auto full = nodes.ids_where([&](const auto& node) { return is_fellow_voter(node) && node.waits_for_space; });
     if (!full.empty() && one.members.quorum(nodes.ids_where(is_fellow_voter)))
-      throw std::runtime_error("a majority of the voters runs with its data, but the disk is full on " +
-                               node_list_text(full) +
-                               ". Nothing was changed, and no recovery is needed: make room there, and the ensemble "
-                               "resumes by itself. `troupe status` shows what takes the space");
+      throw std::runtime_error(
+          "a majority of the voters runs with its data, but the disk is full on " + node_list_text(full) +
+          ". Nothing was changed, and no recovery is needed: make room there, and the ensemble "
+          "resumes by itself. `troupe status` shows what takes the space. If you cannot make room on a node, "
+          "stop that node, and run this command again");
   }
 }
 
@@ -227,7 +229,7 @@ void plan_restore(replacement_plan& plan, const replacement_input& now, const no
                         "for good, run `troupe recover` first");
 }
 
-/// A node that is left out must not take the latest writes with it.
+/// If the newest node is left out, another node must have the same writes. Otherwise the recovery would lose them.
 node_id source_of_recovery(const replacement_plan& plan, const ensemble_survey& nodes, const node_state& newest) {
   if (!plan.left_out.contains(newest.id)) return newest.id;
   const auto equals = nodes.ids_where([&](const node_state& node) {

@@ -207,8 +207,8 @@ int prune(const backup_options& o) {
   if (expired.empty() && o.keep == 1 && has_only_first_backup(repository.list()))
     complain(
         "nothing can be removed, because the only base backup needs the whole log archive. To free that space, run "
-        "`troupe backup now`, and then repeat this command with --keep-days=0. That backup needs room first; on a "
-        "node's disk, `troupe status` offers it only if it fits");
+        "`troupe backup now`, and then repeat this command with --keep-days=0. The new backup needs free space. If the "
+        "repository shares a disk with a node, `troupe status` offers these commands only if the backup fits");
   for (const auto& base : expired) std::cout << (o.dry_run ? "would remove " : "removed ") << base.name << "\n";
   warn_of_retention(o.place);
   return 0;
