@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import pwd
+import re
 import shutil
 import signal
 import socket
@@ -122,6 +123,22 @@ class Secured(unittest.TestCase):
         self.assert_stop_is_refused(self.follower, cause, through_leader)
         self.restore_files()
         self.assert_safe_to_stop(self.follower)
+
+    def test_a_list_of_members_with_which_the_node_would_find_no_peer(self):
+        file = self.file(self.follower, "node.conf")
+        original = file.read_text()
+        through_leader = [f"--config-file={self.file(self.leader, 'node.conf')}"]
+        ports = iter(range(first := harness.free_ports(3), first + 3))
+        other_ports = re.sub(r'(, address = "127.0.0.1:)\d+', lambda found: found[1] + str(next(ports)), original)
+        for text, cause in ((re.sub(r"(?s)members = \[.*?\]", "", original), "the configuration lists no members"),
+                            (other_ports, "no peer is reachable")):
+            replace(file, text)
+            self.assert_check(self.follower, 2, cause)
+            self.assert_stop_is_refused(self.follower, cause, through_leader)
+        # With only its own port changed, the node still dials its peers.
+        replace(file, original)
+        self.ensemble.configure(self.follower, {"peer-address": f'"127.0.0.1:{first}"'})
+        self.assert_check(self.follower, 0)
 
     def test_a_renewed_certificate_that_the_peers_refuse_is_a_finding(self):
         self.ensemble.tool("certs", "--dir=" + self.ensemble.directory, "elsewhere.example")
@@ -264,6 +281,11 @@ class PlannedNode(unittest.TestCase):
         shutil.chown(self.dir / "data/lock", "nobody")
         self.assert_fails(self.check(users, data="data"), 2, "Permission denied")
         self.assertEqual(self.check(data="data")[0], 0)
+        # Root has copied the data, and has changed the owner of the directories only.
+        (self.dir / "data/log").mkdir()
+        shutil.chown(self.dir / "data/log", "nobody")
+        (self.dir / "data/log/journal").touch(0o644)
+        self.assert_fails(self.check(data="data"), 2, "journal: cannot be written: Permission denied")
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ namespace troupe::actors {
 
 namespace {
 
-/// The status needs no login, and a value that the configuration refuses may be a password.
+/// The status needs no login, so it must not quote an invalid value, which may be a password.
 configuration_result without_quoted_values(configuration_result loaded) {
   for (auto& error : loaded.errors) error = error.substr(0, error.find(" (found "));
   return loaded;
@@ -28,7 +28,7 @@ status::restart_result check_running_node(const reload_source& source, std::vect
   status::restart_result reported;
   if (!result.errors.empty()) reported.error = result.errors.front();
   for (const auto& [peer, reason] : result.refusals) reported.refusals.push_back({peer, reason});
-  // A failed check is repeated every few seconds, so only news is logged.
+  // A failed check is repeated every few seconds, so the warnings are logged only when they change.
   if (std::exchange(logged_warnings, result.certificate_warnings) != result.certificate_warnings)
     for (const auto& warning : result.certificate_warnings) spdlog::warn(warning);
   return reported;

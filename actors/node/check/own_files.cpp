@@ -27,7 +27,7 @@ bool is_of_zookeeper(const std::filesystem::path& file) {
   return name == "version-2" || name.starts_with("snapshot.") || name.starts_with("log.");
 }
 
-/// Beside data of ZooKeeper a node would begin with an empty tree: whoever gives it that directory expects what is in there.
+/// A node ignores ZooKeeper's files and would start with an empty tree, although the operator expects that data.
 void check_for_zookeeper(const std::filesystem::path& directory, std::vector<std::string>& errors) {
   std::error_code failed;
   if (persistence::read_directory(directory).has_identity) return;  // ours

@@ -14,7 +14,7 @@ namespace troupe::actors {
 
 namespace {
 
-/// It allows for one lost SYN.
+/// Long enough for TCP to repeat one lost SYN.
 constexpr std::int64_t connect_timeout_ms = 1'500;
 
 /// Each probe has its own thread. Only a TLS alert proves a refusal: a connection can break for many other reasons.
@@ -64,6 +64,13 @@ class probe {
 
   /// `context`: null if this node has no certificate.
   probe_answer run(SSL_CTX* context) {
+    auto answer = ask(context);
+    answer.is_reachable = has_connected_;
+    return answer;
+  }
+
+ private:
+  probe_answer ask(SSL_CTX* context) {
     if (to_.port == 0) return {.reason = "its address is unknown"};
     auto answer = attempt(context);
     if (context == nullptr || !has_hung_up_on_tls_) return answer;
@@ -74,11 +81,11 @@ class probe {
     return {probe_verdict::refused, "it does not use TLS, but this node requires it (peer-tls-certificate)"};
   }
 
- private:
   probe_answer attempt(SSL_CTX* context) try {
     const auto timeout_ms = rules_.settings().handshake_timeout_ms;
     has_tls_refused = false;
     auto socket = zkclient::connect_to(resolve_host(to_.host, to_.port), connect_timeout_ms);
+    has_connected_ = true;
     zkclient::connection connection(std::move(socket),
                                     {timeout_ms, "it has not answered in time", steady_clock_ms() + timeout_ms});
     const std::stop_callback interrupt(stop_, [fd = connection.fd()] { ::shutdown(fd, SHUT_RDWR); });
@@ -105,7 +112,7 @@ class probe {
   probe_answer judge(peer::handshake& state, const std::optional<received_frame>& frame) {
     if (frame && frame->what == peer::kind::heartbeat) return {.reason = "it is still starting"};
     if (!frame || (frame->what != peer::kind::hello && frame->what != peer::kind::check))
-      return {.reason = "it does not answer the check, so it runs Troupe 0.9 or earlier, or ZooKeeper"};
+      return {.reason = "it does not answer the check; it may run Troupe 0.9 or earlier, or ZooKeeper"};
     has_hello_ = frame->what == peer::kind::hello;
     auto refusal = rules_.refusal_in_answer(state, {frame->what, frame->body});
     return {refusal.empty() ? probe_verdict::accepted : probe_verdict::refused, std::move(refusal)};
@@ -114,6 +121,7 @@ class probe {
   peer::peer_rules rules_;
   const peer::member to_;
   const std::stop_token stop_;
+  bool has_connected_ = false;
   bool has_hung_up_on_tls_ = false;
   bool has_hello_ = false;
 };

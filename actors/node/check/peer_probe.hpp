@@ -15,7 +15,8 @@ enum class probe_verdict : std::uint8_t { unchecked, accepted, refused };
 
 struct probe_answer {
   probe_verdict verdict = probe_verdict::unchecked;
-  std::string reason{};  ///< empty if the node is accepted
+  std::string reason{};       ///< empty if the node is accepted
+  bool is_reachable = false;  ///< the peer's address has accepted a TCP connection
 };
 
 /// Asks all peers at once, and returns their answers in the same order. Throws as tls::load does.

@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <fstream>
+#include <system_error>
 
 #include "actors/config/credentials.hpp"
 #include "actors/config/listen_addresses.hpp"
@@ -32,10 +34,28 @@ pid_t process_of_running_node(const std::filesystem::path& data_dir) {
   return process;
 }
 
-/// The staged folder may be in a place that the service cannot see.
+/// The sandbox applies to the installed paths, because the service never reads the staged folder.
 node_config as_installed(node_config file, const check_options& options) {
   if (options.staging) read_from_installed_folder(file, *options.staging);
   return file;
+}
+
+/// The start opens these for writing. Other files may belong to root, such as a marker that an operator has created.
+std::vector<std::string> unwritable_data_files(const std::filesystem::path& data_dir) {
+  for (const auto* name : {"lock", "identity", "log", "log/data.mdb", "log/lock.mdb", "log/journal", "log/high-water",
+                           "state", "state/data.mdb", "state/lock.mdb"}) {
+    const auto path = data_dir / name;
+    const int code = ::access(path.c_str(), R_OK | W_OK) == 0 ? 0 : errno;
+    if (code == 0 || code == ENOENT) continue;
+    return {path.string() + ": cannot be written: " + std::generic_category().message(code) +
+            "; make the node's user the owner of all files in the data directory (`chown -R`)"};
+  }
+  return {};
+}
+
+/// Such a node starts, but opens no peer port, and so waits for ever.
+bool has_lost_member_list(const planned_start& planned) {
+  return !planned.replaces_data && !planned.config.peer_address && planned.config.members.size() > 1;
 }
 
 void check_own_machine(node_config file, const check_options& options, const held_ports& held, bool is_running,
@@ -57,7 +77,8 @@ void check_own_machine(node_config file, const check_options& options, const hel
   if (!is_running && !options.creates_data_dir) refuse_stale_import(file);
 }
 
-void ask_peers(planned_start planned, const check_options& options, check_result& result) {
+/// `changes_peer_port`: the node runs, and would listen for its peers at another port after the restart.
+void ask_peers(planned_start planned, const check_options& options, bool changes_peer_port, check_result& result) {
   const auto& config = planned.config;
   if (!config.peer_address) return;
   std::string skipped = options.asks_peers ? "" : "it was not asked";
@@ -71,8 +92,10 @@ void ask_peers(planned_start planned, const check_options& options, check_result
   const auto answers = skipped.empty() ? probe_peers(planned.links, config.link_tls, peers, options.stop)
                                        : std::vector(peers.size(), probe_answer{.reason = skipped});
   std::vector<node_id> willing{config.id};
+  bool reaches_peer = false;
   for (std::size_t index = 0; index < peers.size(); ++index) {
-    const auto& [verdict, reason] = answers[index];
+    const auto& [verdict, reason, is_reachable] = answers[index];
+    reaches_peer = reaches_peer || is_reachable;
     const auto id = peers[index].id;
     if (verdict == probe_verdict::accepted) result.accepting_peers.push_back(id);
     if (verdict == probe_verdict::unchecked) result.unchecked.push_back({id, reason});
@@ -82,6 +105,11 @@ void ask_peers(planned_start planned, const check_options& options, check_result
       willing.push_back(id);
   }
   result.is_locked_out = !result.refusals.empty() && !config.membership().quorum(willing);
+  // One wrong address does no harm, because both ends dial. Here the peers would not find this node either.
+  if (changes_peer_port && skipped.empty() && !reaches_peer && !config.membership().quorum({config.id}))
+    result.errors.push_back("its peer address changes to " + config.peer_address->text() +
+                            ", and no peer is reachable at its configured address; correct `members`, or the server "
+                            "lines of zoo.cfg");
 }
 
 }  // namespace
@@ -101,16 +129,23 @@ check_result check_restart(const std::function<configuration_result()>& load, co
     if (is_running && options.replaced_server == 0)
       held = held_ports::of_process(process_of_running_node(file.data_dir));
     if (options.checks_repository) result.repository_errors = unusable_repository(file.backup, options.sandbox);
-    // In a closed place, the other errors would only give misleading advice about permissions.
+    // If systemd blocks a path, further errors would only give misleading advice about file permissions.
     if (!result.errors.empty()) return result;
     const bool is_created = options.creates_data_dir || (options.sandbox && is_created_by_systemd(file.data_dir));
     result.errors = unusable_data_directory(file.data_dir, is_created);
+    if (result.errors.empty() && !options.creates_data_dir) result.errors = unwritable_data_files(file.data_dir);
     // A wrong id also gives the node a wrong address, so the owner of the directory is tested before the ports.
     auto planned = result.errors.empty() ? plan_restart(with_known_addresses(file), is_running) : planned_start{};
+    if (has_lost_member_list(planned))
+      result.errors.push_back("the data directory " + file.data_dir.string() +
+                              " belongs to a member of an ensemble, but the configuration lists no members; restore "
+                              "`members`, or the server lines of zoo.cfg");
     check_own_machine(file, options, held, is_running, result);
     if (!result.errors.empty()) return result;
     result.certificate_warnings = predicted_refusals(planned.config);
-    ask_peers(std::move(planned), options, result);
+    const auto& peer_address = planned.config.peer_address;
+    const bool changes_peer_port = is_running && peer_address && !held.contains(peer_address->port);
+    ask_peers(std::move(planned), options, changes_peer_port, result);
   } catch (const std::exception& e) {
     result.errors.emplace_back(e.what());
   }

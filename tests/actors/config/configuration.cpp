@@ -443,6 +443,29 @@ TEST_CASE("a drop-in of the service opens places that the packaged unit closes")
   CHECK(actors::service_sandbox::from_properties("ProtectHome=no\nLoadState=not-found\n").hides_homes);
 }
 
+TEST_CASE("root runs the restart check as another user, and is root again afterwards" *
+          doctest::skip(::geteuid() != 0)) {
+  temporary_directory temporary;
+  fs::permissions(temporary.path, fs::perms::others_exec, fs::perm_options::add);
+  configuration_result loaded;
+  loaded.config.data_dir = temporary.path / "data";
+  loaded.config.client_port = 0;
+  const auto load = [&] { return loaded; };
+  const auto user = actors::find_user("nobody");
+  REQUIRE(user);
+  const auto directory = fs::current_path();
+  const auto errors = actors::check_restart(load, {.user = user}).errors;
+  REQUIRE(errors.size() == 1);
+  CHECK(contains(errors[0], "cannot be created or written: Permission denied"));
+  CHECK(actors::check_restart(load, {.user = user, .creates_data_dir = true}).errors == std::vector<std::string>{});
+  // The user must still be able to reach the directory that root will create.
+  fs::permissions(temporary.path, fs::perms::owner_all);
+  CHECK_FALSE(actors::check_restart(load, {.user = user, .creates_data_dir = true}).passes());
+  CHECK(::geteuid() == 0);
+  CHECK(fs::current_path() == directory);
+  CHECK(fs::is_empty(temporary.path));
+}
+
 TEST_CASE("the check before a start names a data directory that cannot be made, and every other problem too") {
   temporary_directory temporary;
   std::ofstream(temporary.path / "file") << "x";

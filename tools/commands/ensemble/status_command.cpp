@@ -87,8 +87,8 @@ status::stop_verdict print_stop_verdict(const status_options& options, const sta
             << std::endl;
   if (verdict.cannot_return)
     complain(
-        "correct the files, and repeat this command; `troupe node --check` on the node's machine lists all errors. "
-        "To stop the node all the same, add --skip-restart-check");
+        "correct the files, and repeat this command; `troupe node --check` on the node's machine shows the details. "
+        "To stop the node anyway, add --skip-restart-check");
   return verdict;
 }
 

@@ -57,7 +57,7 @@ std::string check_verdict(const actors::check_result& result) {
   if (!result.errors.empty()) return "the node would not start with these files";
   if (result.is_locked_out) return "the node would start, but could not rejoin";
   if (!result.refusals.empty()) return "the node would start, but could not connect to all peers";
-  if (!result.repository_errors.empty()) return "the node would start, but could take no backups";
+  if (!result.repository_errors.empty()) return "the node would start, but could not take backups";
   if (result.accepting_peers.empty()) return "the node would start";
   return "the node would start, and is accepted by " + status::nodes_text(result.accepting_peers);
 }
@@ -68,12 +68,13 @@ void node_check_options::add_to(CLI::App& node_command) {
   auto* check = node_command
                     .add_flag("--check", is_wanted,
                               "checks that the node would start and rejoin with the files on its disk, and exits.\n"
-                              "It changes nothing, and the node may be running. Without a file: this machine's node")
+                              "It changes nothing, and the node may be running. The default is this machine's node")
                     ->excludes("--print-config");
   node_command.add_flag("--no-peers", skips_peers, "with --check: does not connect to the peers")->needs(check);
   node_command
       .add_flag("--as-service", is_for_service,
-                "with --check: applies the user and the limits of the systemd service, as for its own file")
+                "with --check: checks with the user and the path restrictions of the systemd service.\n"
+                "This is the default for the service's configuration file")
       ->needs(check);
   node_command
       .add_option("--user", user,
@@ -112,7 +113,7 @@ int check_node(node_source source, const node_check_options& options) {
   const bool is_service = options.is_for_service || is_run_by_service(source, config);
   actors::check_options how{.asks_peers = !options.skips_peers, .loads_plugins = true};
   if (is_service) how.sandbox = actors::service_sandbox::of_this_machine();
-  // Plug-ins are the code of the node's user, so no way back to root may remain.
+  // The node's user may control the code of the plug-ins, so the process drops root's privileges permanently.
   if (const auto user = user_of_node(options, is_service, config); user && user->id != ::geteuid())
     actors::become(*user);
   const auto load = [&] {
