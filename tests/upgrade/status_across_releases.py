@@ -46,7 +46,9 @@ class MixedReleases(findings.FindingTest):
             self.run_remedy(self.wait_for_finding("mixed-releases"))
         self.wait_until_healthy()
         self.wait_until_gone("mixed-releases")
-        e.server_log().assert_lacks("malformed")
+        # An earlier release does not know the restart check, and closes its separate connection. No peer connection may be affected.
+        lines = e.server_log().flushed().splitlines()
+        self.assertEqual([line for line in lines if "malformed" in line and "peer port: closed" not in line], [])
 
 
 if __name__ == "__main__":
