@@ -1,5 +1,6 @@
 #include "cluster/commit/pipeline/write_completer.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -49,7 +50,14 @@ void write_completer::on_applied(std::uint64_t id, std::string_view result, effe
 }
 
 void write_completer::on_outcomes(std::vector<reply_only> outcomes, effects& fx) {
-  for (auto& outcome : outcomes) outcomes_.push_back(std::move(outcome));
+  // After a membership change the leader may be a quorum by itself. Its new outcomes then overtake older ones that still
+  // wait for confirmation. An older outcome must not queue behind those, or the reads behind it would see later writes.
+  for (auto& outcome : outcomes) {
+    const bool is_in_order = outcomes_.empty() || outcomes_.back().after <= outcome.after;
+    const auto place =
+        is_in_order ? outcomes_.end() : std::ranges::upper_bound(outcomes_, outcome.after, {}, &reply_only::after);
+    outcomes_.insert(place, std::move(outcome));
+  }
   release_outcomes(fx);
 }
 

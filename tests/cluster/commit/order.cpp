@@ -181,6 +181,26 @@ TEST_CASE("an outcome is held until what was pending before it is applied here")
   CHECK_FALSE(c.take().has_value());  // told once, though the outcome came twice
 }
 
+TEST_CASE("an outcome that is due does not wait behind a later outcome that has overtaken it") {
+  ensemble e;
+  client early(e);
+  client late(e);
+  early.connect();
+  late.connect();
+  const auto xid = early.send(op::create, create_body("/no/where"));
+  late.send(op::create, create_body("/no/where"));
+  // Request ids count up from the boot time, and the two sessions took the first ones.
+  const auto early_id = (static_cast<std::uint64_t>(ensemble::boot_ms + 1) << 20) + 2;
+  e.step(1, 1000, [&](commit::commit_processor& node, commit::effects& fx) {
+    node.on_replies({{early_id + 1, err::no_node, e.db().zxid() + 1, {}}}, fx);
+    node.on_replies({{early_id, err::no_node, e.db().zxid(), {}}}, fx);
+  });
+  const auto reply = early.take();
+  REQUIRE(reply.has_value());
+  CHECK(reply->xid() == xid);
+  CHECK_FALSE(late.take().has_value());
+}
+
 TEST_CASE_FIXTURE(order_fixture, "preparation sees what is pending: create, delete and create again") {
   c.send(op::create, create_body("/a", "", 1));
   c.send(op::create, create_body("/a"));
