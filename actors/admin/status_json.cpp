@@ -105,7 +105,9 @@ status_value node_value(const status::ensemble_view& view, const status::node_en
   to["standby_lag_ms"] = null_unless(standby_lag_ms >= 0, standby_lag_ms);
   to["known_level"] = null_if_zero(node.known_level);
   add_reported_values(to, node);
-  to["safe_to_stop"] = status::with_restart_check(status::safe_to_stop(view, node.id), view, node.id).safe;
+  auto verdict = status::safe_to_stop(view, node.id);
+  if (status::is_in_sync(view, node.id)) verdict = status::with_restart_check(verdict, view, node.id);
+  to["safe_to_stop"] = verdict.safe;
   return to;
 }
 

@@ -24,8 +24,8 @@ bool quorum_serves(const ensemble_view&);
 /// A node is safe to stop if the other voters that are known to be in sync can serve without it (links.hpp).
 stop_verdict safe_to_stop(const ensemble_view&, node_id);
 
-/// Refuses the stop also if the node is in sync, and its last restart check has shown that it could not come back. A node that is not
-/// in sync may always be stopped for a repair.
+/// Refuses the stop also if the node's last restart check has shown that it could not come back. Ask this only about a node that is in
+/// sync, because any other node may always be stopped for a repair.
 stop_verdict with_restart_check(stop_verdict, const ensemble_view&, node_id);
 /// With the leader, or as a mirror with ZooKeeper.
 bool is_in_sync(const ensemble_view&, node_id);

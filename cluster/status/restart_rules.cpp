@@ -64,7 +64,7 @@ void diagnose_restarts(const ensemble_view& view, std::vector<finding>& out) {
 
 stop_verdict with_restart_check(stop_verdict verdict, const ensemble_view& view, node_id id) {
   const auto* result = restart_result_of(view, id);
-  if (!verdict.safe || result == nullptr || !is_in_sync(view, id)) return verdict;
+  if (!verdict.safe || result == nullptr) return verdict;
   // A follower that only the leader refuses finds the others serving, so it stays outside too.
   const bool leader_refuses = std::ranges::count(result->refusals, view.leader(), &peer_refusal::peer) != 0;
   if (result->error.empty() && !is_locked_out(view, id) && !leader_refuses) return verdict;

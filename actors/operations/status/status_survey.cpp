@@ -266,12 +266,16 @@ status::stop_verdict confirm_safe_to_stop(const status::ensemble_view& first, no
   if (!verdict.safe && !verdict.is_transient) return verdict;
   // A peer that does not answer makes a check last 3 seconds, and the check that is running at the question does not count.
   constexpr int max_attempts_with_check = 16;
+  const auto is_checked = [id](const status::ensemble_view& view) {
+    const auto* report = view.report_of(id);
+    return report != nullptr && report->restart && status::is_in_sync(view, id);
+  };
   for (int attempt = 1;; ++attempt) {
     const auto view = survey_after(pause_ms);
     verdict = status::safe_to_stop(status::with_fresh_reports(view, first), id);
     if (!verdict.safe && attempt < max_attempts) continue;
-    const auto* report = view.report_of(id);
-    const bool has_check = checks_restart && report != nullptr && report->restart && status::is_in_sync(view, id);
+    // An election during the question takes the node out of sync for a moment. That must not excuse it from the check.
+    const bool has_check = checks_restart && (is_checked(first) || is_checked(view));
     if (!verdict.safe || !has_check) return verdict;
     if (status::has_fresh_restart_check(view, first, id)) return status::with_restart_check(verdict, view, id);
     if (attempt < max_attempts_with_check) continue;

@@ -362,8 +362,6 @@ TEST_CASE(
     CHECK(s.first().remedies.at(0).command == "troupe node --check --config-file=/etc/troupe/node.conf");
     CHECK(cannot_return(1));
     CHECK_FALSE(cannot_return(2));
-    s.leader().learners.at(0).sync = sync_state::lagging;
-    CHECK_FALSE(cannot_return(1));
   }
   SUBCASE("all peers refuse a follower") {
     set_result(1, {.refusals = {{2, "unknown ca"}, {3, "unknown ca"}}});

@@ -251,6 +251,29 @@ TEST_CASE_FIXTURE(three_machines, "only a restart check that began after the que
   CHECK(timed_out.reason.ends_with("its restart check has not ended in time"));
 }
 
+TEST_CASE_FIXTURE(three_machines, "the restart check counts for a node that is in sync at any time of the question") {
+  const auto view_with = [&](status::sync_state sync) {
+    auto view = healthy(2);
+    view.find(1)->report->restart = status::restart_report{.last = status::restart_result{.error = "a missing file"}};
+    for (auto& learner : view.find(2)->report->learners)
+      if (learner.id == 1) learner.sync = sync;
+    return view;
+  };
+  const auto ask = [&](status::sync_state at_first, status::sync_state afterwards) {
+    auto later = view_with(afterwards);
+    return confirm_safe_to_stop(view_with(at_first), 1, [&](int pause_ms) {
+      for (auto& node : later.nodes) node.report->uptime_ms += pause_ms;
+      auto& report = *later.find(1)->report;
+      report.restart->last->began_ms = report.uptime_ms;
+      return later;
+    });
+  };
+  using enum status::sync_state;
+  CHECK(ask(in_sync, lagging).cannot_return);
+  CHECK(ask(lagging, in_sync).cannot_return);
+  CHECK(ask(lagging, lagging).safe);
+}
+
 }  // namespace
 
 }  // namespace troupe::operations
