@@ -3,13 +3,14 @@ find_package(CLI11 REQUIRED)
 pkg_check_modules(libcurl REQUIRED IMPORTED_TARGET GLOBAL libcurl)
 add_subdirectory(shell)
 add_subdirectory(migration)
+add_subdirectory(deployment)
 
 # main.cpp is compiled with the commands, so that the templates of CLI11 are compiled once.
 troupe_add_folder(troupe_commands STATIC tools/commands ONE_BATCH HEADERS node COLD)
 target_sources(troupe_commands PRIVATE main.cpp)
 set_source_files_properties(main.cpp PROPERTIES UNITY_GROUP tools_commands)
 target_compile_definitions(troupe_commands PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_operations_data troupe_operations_status troupe_cli troupe_migration troupe_zookeeper CLI11::CLI11 PRIVATE PkgConfig::libcurl)
+target_link_libraries(troupe_commands PUBLIC troupe_actors troupe_operations_data troupe_operations_status troupe_cli troupe_deployment troupe_migration troupe_zookeeper CLI11::CLI11 PRIVATE PkgConfig::libcurl)
 
 set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executables troupe and troupe-simulate are put")
 # Writes spend a sixth less CPU with jemalloc than with the C library's allocator. Sanitizers bring their own allocator.

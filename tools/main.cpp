@@ -30,6 +30,8 @@
   ROW(why, "Everyday use")                          \
   ROW(top, "Everyday use")                          \
   ROW(init, "Run nodes")                            \
+  ROW(deploy, "Run nodes")                          \
+  ROW(apply, "Run nodes")                           \
   ROW(up, "Run nodes")                              \
   ROW(down, "Run nodes")                            \
   ROW(node, "Run nodes")                            \

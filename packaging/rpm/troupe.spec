@@ -12,6 +12,7 @@ License: Unspecified; bundled libraries: see /opt/troupe/licenses
 # The bundled libraries must neither need nor replace those of the system.
 AutoReqProv: no
 Requires: coreutils
+Requires: tar
 Requires(pre): /usr/sbin/useradd
 Recommends: ca-certificates
 

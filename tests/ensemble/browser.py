@@ -16,9 +16,10 @@ TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
 
 
 class Browser:
-    """`width`: of the window; `dark`: as the user's system prefers it."""
+    """`width`: of the window; `dark`: as the user's system prefers it; `certificate_for`: the site for which the user
+    chooses a client certificate."""
 
-    def __init__(self, width=1280, height=900, dark=False):
+    def __init__(self, width=1280, height=900, dark=False, certificate_for=None):
         self.directory = tempfile.mkdtemp(prefix="browser-")
         self._guard = harness.start_guard(self.directory)
         self.port = harness.free_ports(1)
@@ -35,6 +36,9 @@ class Browser:
             if os.geteuid() == 0:
                 flags.append("--no-sandbox")  # root cannot have one
             options = {"binary": shutil.which("chromium"), "args": flags}
+            if certificate_for:
+                choice = {certificate_for + ",*": {"setting": {"filters": [{}]}}}
+                options["prefs"] = {"profile.content_settings.exceptions.auto_select_certificate": choice}
             if width < 500:
                 options["mobileEmulation"] = {"deviceMetrics": {"width": width, "height": height, "pixelRatio": 2.0}}
             asked = {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "SEVERE"}}}}

@@ -30,10 +30,11 @@ def steps_of(page):
 
 
 def with_ports(command, port):
-    """A test may not take the default ports. Only the Python client is given the others: each command must find them itself."""
+    """A test may not take the default ports. A command with --dir must find the others itself."""
+    command = command.replace("--server=127.0.0.1:2281", f"--server=127.0.0.1:{port + 3}")
     if command.startswith("troupe cli "):
-        assert re.search("--dir=(ensemble|secured)", command), f"this command would go to whatever owns port 2181: {command}"
-    assert "2181" not in command, command
+        assert re.search(f"--dir=ensemble|--server=127.0.0.1:{port + 3}", command), f"this command would go to whatever owns port 2181: {command}"
+    assert not re.search(r"\b2[12]81\b", command), command
     command = command.replace("CONNECT-STRING", ",".join(f"127.0.0.1:{port + node}" for node in range(3)))
     command = command.replace("troupe cli ", "troupe cli -waitforconnection ")
     command = command.replace(" --secure", f" --secure --base-port={port + 3}")

@@ -1,7 +1,7 @@
 """Follows the walk-through of docs/production.md on machines with systemd, as a user with sudo.
 
 Each command comes from the page, runs on the machines that the line above its block names, and must print what the page shows. Between the
-sections, the test checks what the page claims in its prose."""
+sections, the test checks what the page claims in its prose, and that mistakes are refused. One client holds a lock throughout."""
 
 import collections
 import os
@@ -13,6 +13,9 @@ import unittest
 
 import artifacts
 import harness
+from aged_certificates import reissue
+from kazoo.client import KazooClient
+from kazoo.retry import KazooRetry
 from runbook import Runbook
 from systemd_machines import WORKSTATION, MachinesTest, make_next_package, package
 from waiting import wait_for_value
@@ -39,10 +42,13 @@ chown -R ops: ~ops
 """
 # The page tells the reader to wait before these commands, or to repeat them. They change nothing.
 REPEATED = re.compile(r"(sudo )?troupe status |promtool query |openssl s_client ")
-# What differs between two runs: times, zxids, names of backups, key ids, measurements, the leader and open sessions.
+# What differs between two runs: times, zxids, names of backups, key ids, measurements, the leader, and the lock's znodes and session.
 # A new release also changes the version and the number of alert rules.
 VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|(?<=notAfter=).*(?= GMT)|(?<=@\[)[\d.]+|0x[0-9a-f]+|\b[0-9a-f]{8}(-[0-9a-f]{16})?\b"
-                     r"|[\d.]+ (ms|s|min|bytes|MiB|GiB)\b|(?<=healthy: node )\d|\d+(?= sessions)|(?<= )\d+\.\d+\.\d+(?= )|\d+(?= rules found)")
+                     r"|[\d.]+ (ms|s|min|bytes|MiB|GiB)\b|(?<=healthy: node )\d|\d+ sessions?|\d+(?= znodes)|(?<= )\d+\.\d+\.\d+(?= )|\d+(?= rules found)")
+
+PRINTED_LINES = "troupe init --dir=%s | grep '^  ssh ' | bash"
+DEPLOY = "troupe init --dir=prod > /dev/null && troupe deploy --dir=prod --yes"
 
 Step = collections.namedtuple("Step", "hosts command shown")
 
@@ -68,6 +74,8 @@ def is_shown(output, shown):
 
 @unittest.skipUnless(PROMETHEUS and PROMTOOL, "prometheus and promtool, of Debian's package prometheus, are not here")
 class WalkThrough(MachinesTest):
+    holder = None
+
     def test_the_page_can_be_followed_from_top_to_bottom(self):
         self.remaining = steps_of_page()
         self.exports = collections.defaultdict(str)
@@ -82,6 +90,13 @@ class WalkThrough(MachinesTest):
 
         self.follow("Change a setting")
         self.check_the_settings_of_the_running_nodes()
+        self.hold_a_lock()
+        self.check_that_full_names_make_no_new_nodes()
+        self.follow("Further names of a machine")
+        self.check_that_unusable_settings_reach_no_node()
+        self.check_edits_by_hand_and_pending_restarts()
+        self.check_machines_without_a_record()
+        self.apply_as_ansible_would()
 
         self.follow("Lock the root znode")
         self.assertIn("Insufficient permission", self.cli("app", "create /zookeeper/quota/other", succeeds=False))
@@ -95,15 +110,28 @@ class WalkThrough(MachinesTest):
         self.follow("Monitor the ensemble")
         self.renew_certificates()
         self.follow("Change a client's login")
+        self.renew_expired_certificates()
+        self.revoke_the_administrator_and_a_node()
+        self.check_that_a_setting_does_not_undo_a_rotation_by_hand()
+        self.rotate_the_ca()
         self.upgrade()
 
         for step in installation:
             if "zoo3" in step.hosts:
                 self.run_step("zoo4", step)
+        self.check_that_another_ensemble_is_not_taken_over()
         self.follow("Add a machine")
         self.follow("Remove a machine")
         self.machines.reboot(self.number("zoo4"))
         self.assertEqual(self.machines.unit_property(self.number("zoo4"), "troupe", "ActiveState"), "inactive")
+        self.erase("zoo3")
+        self.follow("Replace a dead machine")
+        self.check_the_lock()
+        self.on("admin", "mv prod lost")
+        self.follow("Rebuild a lost directory")
+        self.on("admin", "troupe init --dir=prod --rotate-ca=finish > /dev/null && troupe deploy --dir=prod --yes --restart")
+        self.add_two_machines_through_bash()
+        self.check_the_lock()
         self.assertEqual(list(self.remaining), [], "the test does not follow these sections")
 
     # ---- running the page
@@ -147,7 +175,8 @@ class WalkThrough(MachinesTest):
         what = "\n".join([f"on {host}, the command prints what the page shows:", "$ " + step.command, *step.shown])
 
         def run():
-            return self.machines.run(self.number(host), self.as_operator(self.exports[host] + step.command))
+            return self.machines.run(self.number(host), self.as_operator(self.exports[host] + step.command),
+                                     answer="y" if "troupe deploy" in step.command else None)
 
         def is_expected(done):
             return (done.returncode == 0) == succeeds and is_shown(done.stdout, step.shown)
@@ -164,6 +193,8 @@ class WalkThrough(MachinesTest):
                 self.fail(f"{what}\nbut got: {describe(done)}")
         # With this transcript, the page can be updated from a real run.
         print(f"{host}$ {step.command}\n{done.stdout}", end="", flush=True)
+        if self.holder and "troupe init" in step.command:
+            self.give_files_to_lock_holder()
         if step.command.startswith("export "):
             self.exports[host] += step.command + "\n"
 
@@ -173,6 +204,8 @@ class WalkThrough(MachinesTest):
         self.on("zoo2", "sudo systemctl enable --now troupe")
         self.machines.wait_for_output(self.number("zoo2"), "troupe status", "healthy")
         self.on("zoo2", "troupe cli 'create /early; delete /early'")
+        self.on("admin", "troupe init --dir=early zoo2")
+        self.assertIn("a standalone node runs here", self.on("admin", "troupe deploy --dir=early --yes", succeeds=False))
         self.on("zoo2", re.search(r"already started it, run `(.*?)`", Runbook("production.md", "Install the package", None, {}).text)[1])
 
     def check_that_the_table_has_every_port_and_all_use_tls(self):
@@ -196,6 +229,7 @@ class WalkThrough(MachinesTest):
         before = self.sh(1, listing)
         output = self.on("admin", "troupe init --dir=mistake --repository=/backups/prod zoo1 | grep '^  ssh ' | sh", succeeds=False)
         self.assertIn("/etc/troupe/backup.key: FAILED", output)
+        self.assertIn("another ensemble", self.on("admin", "troupe deploy --dir=mistake --yes --overwrite", succeeds=False))
         self.assertEqual(self.sh(1, listing), before)
 
     def check_the_settings_of_the_running_nodes(self):
@@ -238,6 +272,153 @@ class WalkThrough(MachinesTest):
         self.assertEqual(self.main_pids(), pids)
         for client in "former", "billing":
             self.assertEqual(self.cli(client, "get /billing/currency"), "EUR\n")
+
+    # ---- the lock
+
+    def give_files_to_lock_holder(self):
+        """kazoo reads them again for each connection."""
+        for name in "ca.pem", "app.pem":
+            (self.machines.home / "new.pem").write_text(self.on("admin", f"cat prod/{name}"))
+            (self.machines.home / "new.pem").rename(self.machines.home / f"holder-{name}")
+
+    def hold_a_lock(self):
+        self.give_files_to_lock_holder()
+        ca, login = (str(self.machines.home / f"holder-{name}") for name in ("ca.pem", "app.pem"))
+        self.holder = KazooClient(",".join(host + ":2281" for host in NODES), timeout=40, use_ssl=True, ca=ca, certfile=login, keyfile=login,
+                                  connection_retry=KazooRetry(max_tries=-1, max_delay=1))
+        self.addCleanup(harness.close_client, self.holder)
+        self.holder.start(harness.PATIENCE_S)
+        self.session = self.holder.client_id[0]
+        self.lock = self.holder.Lock("/lock")
+        self.assertTrue(self.lock.acquire(timeout=harness.PATIENCE_S))
+
+    def check_the_lock(self):
+        self.machines.wait_for(lambda: self.holder.connected, "the lock's holder is connected")
+        self.assertEqual(self.holder.retry(self.holder.exists, "/lock/" + self.lock.node).ephemeralOwner, self.session)
+
+    # ---- mistakes and repairs
+
+    def assert_refused_everywhere(self, script, reason):
+        def state():
+            return [self.sh(self.number(host), "sha256sum /etc/troupe/*") for host in NODES], self.main_pids()
+
+        before = state()
+        output = self.on("admin", script, succeeds=False)
+        self.assertIn(reason, output)
+        self.assertEqual(state(), before)
+        return output
+
+    def erase(self, host):
+        self.sh(self.number(host), "dpkg --purge troupe && rm -rf /etc/troupe && dpkg --install /share/troupe_1.deb")
+
+    def check_that_full_names_make_no_new_nodes(self):
+        self.assert_refused_everywhere("troupe init --dir=prod zoo1.example.org", "write zoo1=zoo1.example.org")
+        # Only the machine knows that this address is another name for it.
+        self.on("admin", f"cp -a prod twice && troupe init --dir=twice {self.machines.ip(1)}")
+        self.assert_refused_everywhere("troupe deploy --dir=twice --yes", "this machine is node 1, but these files are for node 4")
+
+    def check_that_unusable_settings_reach_no_node(self):
+        for edit, reason in (('$a sasl-users = "jaas.conf"', "jaas.conf"), ("s|/var/lib/troupe|/home/troupe|", "ProtectHome"),
+                             ("s|/backups/prod|/home/backups|", "ProtectHome")):
+            self.on("admin", f"rm -rf broken && cp -a prod broken && sed -i {shlex.quote(edit)} broken/common.conf")
+            self.assert_refused_everywhere(PRINTED_LINES % "broken", reason)
+            self.assert_refused_everywhere("troupe deploy --dir=broken --yes", reason)
+
+    def check_edits_by_hand_and_pending_restarts(self):
+        self.sh(2, """echo 'tls-ca-password = "by hand"' >> /etc/troupe/node.conf""")
+        output = self.assert_refused_everywhere(DEPLOY, "zoo2: /etc/troupe/node.conf was edited")
+        self.assertIn("tls-ca-password", output)
+        self.assertNotIn("by hand", output)
+        pids = self.main_pids()
+        self.assertIn("Node 2 needs a restart for", self.on("admin", PRINTED_LINES % "prod --set=max-connections=5000"))
+        self.sh(2, "grep -r 'by hand' /etc/troupe.former && ! grep 'by hand' /etc/troupe/node.conf")
+        self.assertIn("zoo1: install and restart, for max-connections", self.on("admin", "troupe deploy --dir=prod --dry-run"))
+        self.assert_refused_everywhere("troupe deploy --dir=prod", "add --yes")
+        self.assertEqual(self.main_pids(), pids)
+        self.sh(3, "systemctl stop ssh")
+        self.assert_refused_everywhere("troupe deploy --dir=prod --yes", "add --skip=zoo3")
+        self.on("admin", "troupe deploy --dir=prod --yes --skip=zoo3")
+        self.assertEqual([now == before for now, before in zip(self.main_pids(), pids)], [False, False, True])
+        self.sh(3, "systemctl start ssh && systemctl stop troupe")
+        self.assertIn("interrupts the service", self.on("admin", "troupe deploy --dir=prod --dry-run --restart --skip=zoo3"))
+        self.on("admin", "troupe deploy --dir=prod --yes")
+        self.assertIn("Nothing to do", self.on("admin", "troupe deploy --dir=prod"))
+        self.check_the_lock()
+
+    def check_machines_without_a_record(self):
+        """Release 0.9 has written neither of these files."""
+        for host in NODES:
+            self.sh(self.number(host), "rm /etc/troupe/.deployed /etc/troupe/.history")
+        self.on("admin", "find prod -name .history -delete && troupe deploy --dir=prod --dry-run")
+        self.on("admin", "echo 'slow-request = 2s' >> prod/common.conf")
+        self.assertIn("no record of its last deployment", self.on("admin", DEPLOY))
+
+    def apply_as_ansible_would(self):
+        command = Runbook("production.md", "Ansible and scripts", None, {"FOLDER": "files"}).quoted("troupe apply --from")
+        self.on("admin", "troupe init --dir=prod --set=io-threads=2")
+        for host in NODES:
+            self.on("admin", f"scp -qpr prod/nodes/{host} {host}:files")
+            self.assertIn("Restarted node", self.on(host, "sudo " + command))
+            self.assertEqual(self.on(host, "sudo " + command), "No file has changed.\n")
+        self.assertIn("Nothing to do", self.on("admin", "troupe deploy --dir=prod"))
+
+    def renew_expired_certificates(self):
+        home = self.machines.home
+        (home / "ca.key").write_text(self.on("admin", "cat prod/ca.key"))
+        for host in NODES:
+            pem = self.on("admin", f"cat prod/nodes/{host}/node.pem")
+            (home / "node.pem").write_text(pem)
+            expired = reissue(home / "node.pem", home / "holder-ca.pem", home / "ca.key", 10, -1)
+            self.machines.write(self.number(host), "/root/expired.pem", expired + pem.partition("END CERTIFICATE-----\n")[2])
+        for host in NODES:
+            self.sh(self.number(host), "systemctl stop troupe && cat expired.pem > /etc/troupe/node.pem")
+        for host in NODES:
+            self.sh(self.number(host), "systemctl start troupe")
+        # The test has made the certificates expire by an edit.
+        self.assertIn("No quorum serves", self.on("admin", DEPLOY + " --overwrite"))
+        self.check_the_lock()
+
+    def revoke_the_administrator_and_a_node(self):
+        self.on("admin", "cp prod/admin.pem prod/leaked.pem")
+        self.follow("Revoke a leaked admin.pem")
+        self.cli("leaked", "-timeout 2000 ls /", succeeds=False)
+        self.cli("admin", "ls /")
+        self.on("admin", "troupe certs --dir=prod --revoke zoo2")
+        self.assert_refused_everywhere("troupe deploy --dir=prod --yes", "first run `troupe init --dir=prod`")
+        self.assert_refused_everywhere(DEPLOY + " --skip=zoo2", "certificate revoked")
+        self.assertIn("Steps:\n  zoo2: replace the revoked certificate\n", self.on("admin", DEPLOY))
+        self.check_the_lock()
+
+    def check_that_a_setting_does_not_undo_a_rotation_by_hand(self):
+        for host in NODES:
+            self.on("admin", f"ssh {host} sudo tee -a /etc/troupe/ca.pem < other/ca.pem")
+        self.assert_refused_everywhere(PRINTED_LINES % "prod --set=log-level=info", "/etc/troupe/ca.pem was edited")
+        self.on("admin", DEPLOY + " --overwrite")
+
+    def rotate_the_ca(self):
+        self.on("admin", "cp -a prod copy && cp prod/admin.pem prod/leaked.pem && cp -a prod hasty")
+        self.on("admin", "troupe init --dir=hasty --rotate-ca=trust && troupe init --dir=hasty --rotate-ca=switch")
+        self.assert_refused_everywhere("troupe deploy --dir=hasty --yes", "would be refused")
+        self.follow("Rotate the CA")
+        self.assert_refused_everywhere(PRINTED_LINES % "copy", "another copy of the directory")
+        self.assert_refused_everywhere("troupe deploy --dir=copy --yes", "another copy of the directory")
+        self.cli("leaked", "-timeout 2000 ls /", succeeds=False)
+        self.check_the_lock()
+
+    def check_that_another_ensemble_is_not_taken_over(self):
+        node = self.number("zoo4")
+        self.sh(node, "sed -i s/127.0.0.1/0.0.0.0/ /etc/troupe/node.conf && systemctl start troupe")
+        self.machines.wait_for_output(node, "troupe cli create /kept", "Created")
+        for script in PRINTED_LINES % "takeover zoo4", "troupe deploy --dir=takeover --yes --overwrite":
+            self.assertIn("`troupe init` did not create", self.on("admin", script, succeeds=False))
+        self.sh(node, "systemctl restart troupe")
+        self.machines.wait_for_output(node, "troupe cli ls /", r"\[kept, ")
+        self.erase("zoo4")
+
+    def add_two_machines_through_bash(self):
+        self.sh(self.number("monitor"), "useradd --system --uid 920 --user-group troupe && dpkg --install /share/troupe_1.deb")
+        self.erase("zoo4")
+        self.assertRegex(self.on("admin", PRINTED_LINES % "prod zoo4 monitor"), r"4 +voter +zoo4:2681\n5 +voter +monitor:2681")
 
     def upgrade(self):
         make_next_package(self.machines.share / "troupe_2.deb", changes_node_conf=True)

@@ -79,8 +79,9 @@ ALLOWED = {
 
     "tools/shell": "cluster/tree actors/io actors/zkclient actors/client/core",
     "tools/migration": "actors/operations/migration cluster/* persistence/directory persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
+    "tools/deployment": "",
     "tools/simulate": "simulator/*",
-    "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration",
+    "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration tools/deployment",
     "tools": "tools/commands",
 
     "include/troupe": "cluster/extension actors/client actors/client/recipes actors/extension actors/client/async actors/client/testing "

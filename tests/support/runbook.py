@@ -23,10 +23,14 @@ class Runbook:
         longest_first = sorted(self.ours, key=len, reverse=True)
         return re.sub("|".join(map(re.escape, longest_first)), lambda found: str(self.ours[found[0]]), text)
 
+    def blocks(self, language):
+        """The code blocks in this language."""
+        blocks = re.findall(r"(?ms)^ *```(\w*)\n(.*?)^ *```", self.text)
+        return [self._localized(code) for kind, code in blocks if kind == language]
+
     def block(self, language):
         """The first code block in this language."""
-        blocks = re.findall(r"(?ms)^ *```(\w*)\n(.*?)^ *```", self.text)
-        return self._localized(next(code for kind, code in blocks if kind == language))
+        return self.blocks(language)[0]
 
     def quoted(self, beginning):
         """The first code span of the prose that begins like this."""

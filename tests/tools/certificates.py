@@ -238,7 +238,9 @@ class Trust(CertificateTest):
 
 class TroupeCerts(CertificateTest):
     def certs(self, folder, *names):
-        self.assertEqual(harness.run("certs", f"--dir={self.dir / folder}", *names)[::2], (0, ""))
+        code, _, errors = harness.run("certs", f"--dir={self.dir / folder}", *names)
+        self.assertEqual(code, 0, errors)
+        self.assertRegex(errors, r"\A(troupe: created a new CA .*\n)?\Z")
 
     def test_strict_verifiers_accept_them_also_with_long_names(self):
         names = ["troupe-0." + "x" * 60 + suffix for suffix in (".one", ".two")]

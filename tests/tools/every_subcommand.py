@@ -267,9 +267,12 @@ class EverySubcommand(secured.SecuredTest):
         self.troupe("diff", "--path=" + path, self.ensemble.data(1), self.ensemble.data(3))
         self.troupe("up", "--dir=" + self.ensemble.directory, prints=str(self.ensemble.address(3)[1]))
 
-    @runs("init", "certs", "simulate")
+    @runs("init", "deploy", "apply", "certs", "simulate")
     def test_commands_that_need_no_ensemble(self):
         self.troupe("init", f"--dir={self.dir}/production", "zoo1", "zoo2", "zoo3", prints="zoo3")
+        # These two would change real machines, so only tests/release/init_machines.py lets them go further.
+        self.troupe("deploy", f"--dir={self.dir}/production", "--skip=zoo1", "--skip=zoo2", "--skip=zoo3", prints="all machines", code=2)
+        self.troupe("apply", f"--from={self.dir}/missing", "--dry-run", prints="is not a folder", code=2)
         self.troupe("certs", "--dir=" + self.ensemble.directory, "reader")
         self.troupe("cli", "--server=" + self.ensemble.connect, *self.ensemble.login("reader"), "whoami", prints="x509: CN=reader")
         self.troupe("simulate", "--list", prints="one_leader_per_epoch")

@@ -4,6 +4,7 @@ import os
 import subprocess
 
 import harness
+from aged_certificates import reissue
 
 
 class Init(harness.CommandTest):
@@ -46,6 +47,8 @@ class Init(harness.CommandTest):
         certificates = ("admin.pem", "app.pem", "nodes/zoo1/node.pem", "nodes/zoo2/node.pem")
         self.assertFalse(any(self.is_valid_for(name, 3) for name in certificates))
         self.assertNotIn("member add", self.init("zoo2", "ZOO1", "--repository=/backups"))
+        self.assertFalse(any(self.is_valid_for(name, 3) for name in certificates))
+        self.init("--days=365")
         self.assertTrue(all(self.is_valid_for(name, 364) for name in certificates))
         self.assertEqual((self.secrets(), self.files()["ca.pem"]), (secrets, ca))
 
@@ -105,11 +108,87 @@ class Init(harness.CommandTest):
             self.assert_refused(self.run_init(), "prod/%s:%d: " % (name, text.count("\n") + 1))
             (self.prod / name).write_text(text)
 
+    def openssl(self, *arguments):
+        return subprocess.run(["openssl", *arguments], cwd=self.prod, capture_output=True, text=True).stdout
+
+    def test_further_names_are_remembered_and_make_no_new_node(self):
+        self.init("zoo1=zk.example.org", "zoo2")
+        members = self.prod / "members"
+        members.write_text(members.read_text().replace("2 zoo2", "2 zoo2  ; rack 2"))
+        for name in "zoo2.example.org", "zk.example.org":
+            self.assert_refused(self.run_init(name), "seems to be the machine")
+        self.init("zoo2=zoo2.example.org,192.0.2.2")
+        self.init()
+        self.assertEqual(members.read_text().splitlines()[1:], ["1 zoo1 zk.example.org", "2 zoo2 zoo2.example.org 192.0.2.2  ; rack 2"])
+        harness.run("certs", "--dir=prod", "other=zoo2.example.org,192.0.2.2", cwd=self.dir)
+        for file in "nodes/zoo2/node.pem", "other.pem":
+            self.assertIn(", DNS:zoo2.example.org, IP Address:192.0.2.2", self.openssl("x509", "-in", file, "-noout", "-ext", "subjectAltName"))
+
+    def test_a_rotation_of_the_ca_goes_in_order_and_replaces_all_keys(self):
+        self.init("zoo1")
+        (self.prod / "old.crt").write_text(self.openssl("x509", "-in", "admin.pem"))
+        before = self.secrets()
+
+        def trusted():
+            return ["OK" in self.openssl("verify", "-CAfile", "nodes/zoo1/ca.pem", file) for file in ("old.crt", "admin.pem")]
+
+        self.assert_refused(self.run_init("--rotate-ca=switch"), "begin with --rotate-ca=trust")
+        self.assert_refused(self.run_init("--rotate-ca=finish"), "only one CA")
+        for arguments in ["--rotate-ca=trust"], ["--rotate-ca=trust"], ["--set=memory=1GiB"]:
+            self.init(*arguments)
+            self.assertEqual(self.files()["nodes/zoo1/ca.pem"].count(b"BEGIN"), 2)
+        self.assert_refused(self.run_init("--rotate-ca=finish"), "first run --rotate-ca=switch")
+        self.init("--rotate-ca=switch")
+        self.assertEqual(trusted(), [True, True])
+        self.init("--rotate-ca=finish")
+        self.assertEqual(trusted(), [False, True])
+        self.assertEqual({name for name, secret in self.secrets().items() if secret == before[name]}, {"peer-secret", "nodes/zoo1/peer-secret"})
+
+    def test_no_more_days_are_promised_than_the_ca_has(self):
+        self.init("zoo1")
+        ca, key = self.prod / "ca.pem", self.prod / "ca.key"
+        (self.dir / "ca.pem").write_text(ca.read_text() + key.read_text())
+        ca.write_text(reissue(self.dir / "ca.pem", self.dir / "ca.pem", key, 10, 20.5))
+        _, output, errors = self.run_init()
+        self.assertIn("valid for 20 days", output)
+        self.assertIn("rotate the CA", errors)
+        ca.write_text(reissue(self.dir / "ca.pem", self.dir / "ca.pem", key, 10, -1))
+        self.assert_refused(self.run_init(), "has expired", "--rotate-ca=trust")
+        self.assertIn("No certificate is valid", self.run_init("--rotate-ca=trust")[1])
+        self.assertIn("valid for 365 days", self.init("--rotate-ca=switch"))
+
+    def test_warnings(self):
+        self.assertIn("Java client", self.run_init("zoo_1")[2])
+        (self.prod / "ca.key").chmod(0o644)
+        self.assertIn("all users may read prod/ca.key", self.run_init()[2])
+
+    def test_only_a_change_extends_the_history(self):
+        self.init("zoo1")
+        first = self.files()["nodes/zoo1/.history"]
+        self.init()
+        self.assertEqual(self.files()["nodes/zoo1/.history"], first)
+        self.init("--set=memory=1GiB")
+        self.assertEqual(self.files()["nodes/zoo1/.history"].splitlines()[:-1], first.splitlines())
+
+    def test_deploy_refuses_files_that_are_older_than_an_edit(self):
+        self.init("zoo1")
+        # The only machine is skipped, so no command can call ssh.
+        deploy = "deploy", f"--dir={self.prod}", "--skip=zoo1"
+        for name, line in ("common.conf", 'memory = "1GiB"\n'), ("members", "2 zoo2\n"):
+            text = (self.prod / name).read_text()
+            (self.prod / name).write_text(text + line)
+            self.assert_refused(harness.run(*deploy, "--skip=zoo2"), "first run `troupe init")
+            (self.prod / name).write_text(text)
+        self.assert_refused(harness.run(*deploy, "--skip=zoo2"), "the machines are zoo1")
+
     def test_an_invalid_request_writes_nothing(self):
         for arguments, message in (([], "name the machines"), (["zoo1:2181"], "without a port"), (["zoo1,zoo2"], "each machine separately"),
                                    (["../zoo1"], "not a host name"), (["zoo1;"], "not a host name"), (["admin"], "client's certificate"),
                                    (["zoo1", "ZOO1"], "named twice"), (["zoo1", "--days=0"], "--days"),
                                    (["zoo1", "--repository=backups"], "absolute path"), (["zoo1", "--set=id=2"], "'id'"),
+                                   (["zoo1", "--set=data-dir=/home/troupe"], "ProtectHome"), (["zoo1", "--repository=/home/backups"], "ProtectHome"),
+                                   (["zoo1", "--repository=/usr/local/backups"], "ReadWritePaths"), (["zoo1=a,"], "not a host name"),
+                                   (["zoo1", "--rotate-ca=trust"], "no ensemble yet"),
                                    (["zoo1", "--set=memroy=1GiB"], "memroy"), (["zoo1", "--set=memory"], "KEY=VALUE")):
             with self.subTest(arguments):
                 self.assert_refused(self.run_init(*arguments), message)

@@ -156,7 +156,8 @@ class OfOtherCas(CertificateTest):
 class TroupeCerts(harness.CommandTest):
     def troupe(self, command, *arguments):
         code, output, errors = harness.run(command, "--dir=prod", *arguments, cwd=self.dir)
-        self.assertEqual((code, errors), (0, ""))
+        self.assertEqual(code, 0, errors)
+        self.assertRegex(errors, r"\A(troupe: created a new CA .*\n)?\Z")
         return output
 
     def keep(self, file, name):

@@ -157,7 +157,8 @@ tls-certificate = "{certificate}"
 
     def test_certificates_of_troupe_certs_serve_nodes_and_clients(self):
         code, out, err = harness.run("certs", f"--dir={self.dir}/certs", "localhost", "127.0.0.1", "app")
-        self.assertEqual((code, err, len(out.splitlines())), (0, "", 4))
+        self.assertEqual((code, len(out.splitlines())), (0, 4))
+        self.assertIn("created a new CA", err)
         made = self.dir / "certs"
         self.assertEqual({f.name: oct(f.stat().st_mode & 0o777) for f in made.iterdir() if f.name.startswith("ca.")},
                          {"ca.pem": "0o644", "ca.key": "0o600"})
@@ -168,7 +169,7 @@ tls-certificate = "{certificate}"
             s.sendall(b"ruok")
             self.assertEqual(s.recv(10), b"imok")
         before = (made / "app.pem").read_text()
-        self.assertEqual(harness.run("certs", f"--dir={made}", "app")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={made}", "app")[::2], (0, ""))
         self.assertNotEqual((made / "app.pem").read_text(), before)
         context.load_cert_chain(made / "app.pem")  # of the same authority
         for name in "a b", "../x", "ca":

@@ -101,6 +101,7 @@ identity.addEventListener("click", async () => {
   const yes = await ask({
     title: "Sign in",
     text: (certificate ? `Your certificate signs you in as ${certificate}. ` : "") +
+      "An ensemble of troupe init has no passwords: import admin.pem into the browser instead. " +
       "As with addauth digest in zkCli, a wrong password is not refused, but gives no permissions. " +
       "The password is kept until you close this page. Leave the user empty to sign out.",
     fields: [field("User", name), field("Password", password)],

@@ -41,9 +41,11 @@ void redirect_all(node_config& config, const staged_files& folders, bool prefers
   redirect_keys(keys::node_keys(), config, folders, prefers_staged);
   redirect_keys(keys::backup_keys(), config.backup, folders, prefers_staged);
   for (auto& file : config.plugins) redirect(file, folders, prefers_staged);
-  // Where a private key has no configuration key of its own, it is in the file of the certificate.
-  for (auto* files : {&config.tls, &config.link_tls, &config.http_identity, &config.metrics_tls, &config.mirror_tls})
+  // Where a private key has no configuration key of its own, it is in the file of the certificate. Each port has a copy of `tls-crl`.
+  for (auto* files : {&config.tls, &config.link_tls, &config.http_identity, &config.metrics_tls, &config.mirror_tls}) {
     redirect(files->key, folders, prefers_staged);
+    redirect(files->revocation_lists, folders, prefers_staged);
+  }
 }
 
 }  // namespace

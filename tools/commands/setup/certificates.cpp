@@ -8,10 +8,12 @@
 #include <openssl/x509v3.h>
 
 #include <array>
+#include <ctime>
 #include <memory>
 #include <stdexcept>
 
 #include "actors/io/tls_names.hpp"
+#include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "base/pem_text.hpp"
 #include "base/secret_file.hpp"
@@ -138,7 +140,57 @@ signer make(const std::vector<std::string>& names, int days, private_key key, co
   return made;
 }
 
+/// Also true if the text has no certificate.
+bool has_signed(const signer& ca, const std::string& pem) {
+  const certificate issued(PEM_read_bio_X509(reader_of(pem).get(), nullptr, nullptr, nullptr), X509_free);
+  const bool is_of_other_ca = issued && X509_verify(issued.get(), ca.key.get()) != 1;
+  ERR_clear_error();
+  return !is_of_other_ca;
+}
+
 }  // namespace
+
+std::vector<certificate_facts> certificates_of(const std::string& pem) {
+  std::vector<certificate_facts> found;
+  const auto reader = reader_of(pem);
+  while (const certificate one{PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr), X509_free}) {
+    const buffer subject(BIO_new(BIO_s_mem()), BIO_free);
+    X509_NAME_print_ex(subject.get(), X509_get_subject_name(one.get()), 0, XN_FLAG_RFC2253);
+    std::tm expiry{};
+    ASN1_TIME_to_tm(X509_get0_notAfter(one.get()), &expiry);
+    found.push_back({pem_of(one.get()), contents_of(subject), io::certificate_names(one.get()),
+                     std::int64_t{::timegm(&expiry)} * 1000});
+  }
+  ERR_clear_error();
+  return found;
+}
+
+std::vector<std::string> names_in_argument(const std::string& argument) {
+  auto end = argument.find('=');
+  std::vector<std::string> names{argument.substr(0, end)};
+  while (end != std::string::npos) {
+    const auto begin = end + 1;
+    end = argument.find(',', begin);
+    names.push_back(argument.substr(begin, end - begin));
+  }
+  return names;
+}
+
+int check_ca(const ca_files& ca, int days) {
+  using std::filesystem::perms;
+  const auto key_file = ca.directory / "ca.key";
+  if ((std::filesystem::status(key_file).permissions() & perms::others_read) != perms::none)
+    complain("warning: all users may read " + key_file.string() +
+             ", with which they can make themselves superusers; run `chmod 600` on it");
+  const auto expiry_ms = certificates_of(ca.certificate).at(0).expiry_ms;
+  const auto left_s = (expiry_ms - system_clock_ms()) / 1000;
+  // A CA that was just created has a few seconds less than its full number of days.
+  const auto left_days = left_s < 0 ? -1 : (left_s + 60) / seconds_a_day;
+  if (left_days >= days) return days;
+  complain("warning: the CA in " + ca.directory.string() + (left_s < 0 ? " has expired on " : " expires on ") +
+           utc_text(expiry_ms).substr(0, 10) + ", and no certificate is valid after that; rotate the CA");
+  return static_cast<int>(left_days);
+}
 
 bool is_ip_address(const std::string& name) {
   std::array<unsigned char, sizeof(in6_addr)> ignored{};
@@ -184,11 +236,12 @@ void write_certificate(const std::filesystem::path& file, const ca_files& ca, co
                        int days, existing_key existing) {
   const bool exists = std::filesystem::exists(file);
   const auto former = exists ? read_secret_file(file) : std::string();
-  const bool keeps_key = existing == existing_key::keep && exists && !is_revoked(ca, former);
+  const auto issuer = signer_of(ca);
+  const bool keeps_key =
+      existing == existing_key::keep && exists && !is_revoked(ca, former) && has_signed(issuer, former);
   auto key = keeps_key ? key_in(read_pem(file)) : new_key();
   if (keeps_key && !key)
     throw usage_error(file.string() + " has no readable private key: restore the file, or delete it to get a new key");
-  const auto issuer = signer_of(ca);
   const auto made = make(names, days, std::move(key), &issuer);
   record_issued(ca, former);  // An earlier release has not recorded it.
   record_issued(ca, pem_of(made.own.get()));

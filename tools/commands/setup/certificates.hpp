@@ -1,6 +1,7 @@
 #pragma once
 /// A CA in a directory, and the certificates that it issues.
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -17,8 +18,25 @@ struct ca_files {
   std::string key;
 };
 
-/// The key of a revoked certificate is never kept.
+/// The key of a revoked certificate is never kept, and neither is that of a certificate of another CA.
 enum class existing_key { keep, replace };
+
+struct certificate_facts {
+  std::string pem;
+  std::string subject;
+  std::string names;           ///< the host names and addresses
+  std::int64_t expiry_ms = 0;  ///< since 1970
+};
+
+/// The certificates in a PEM text, up to the first one that is malformed.
+std::vector<certificate_facts> certificates_of(const std::string& pem);
+
+/// Splits an argument NAME or NAME=OTHER,OTHER.
+std::vector<std::string> names_in_argument(const std::string&);
+
+/// Warns if other users can read the CA's key, or if the CA expires within `days`. Returns for how many of these days a new certificate is
+/// valid, which is negative if the CA has expired.
+int check_ca(const ca_files&, int days);
 
 bool is_ip_address(const std::string&);
 

@@ -49,10 +49,10 @@ int revoke_certificates(const certs_options& o) {
   std::cout << "\nThe revocation list is " << (o.directory / setup::revocation_file).string()
             << ". It has no effect until the nodes have it.\n";
   if (std::filesystem::exists(o.directory / setup::members_file)) {
-    std::cout
-        << "Run `troupe init --dir=" << directory << "`, and then the lines that it prints. They install the list "
-        << "on the nodes.\nThat command also replaces a revoked certificate of a node, of admin or of app. For any "
-        << "other client,\n`troupe certs --dir=" << directory << " NAME` issues a certificate with a new key.\n";
+    std::cout << "Run `troupe init --dir=" << directory << "`, and then `troupe deploy`, which installs the list "
+              << "on the nodes.\nThe first command also replaces a revoked certificate of a node, of admin or of app. "
+                 "For any "
+              << "other client,\n`troupe certs --dir=" << directory << " NAME` issues a certificate with a new key.\n";
   } else {
     std::cout << "If a node uses a revoked certificate, replace that certificate first:\n`troupe certs --dir="
               << directory << " NAME` issues a certificate with a new key.\n"
@@ -63,13 +63,20 @@ int revoke_certificates(const certs_options& o) {
 
 int certs_command(const certs_options& o) {
   if (o.revokes) return revoke_certificates(o);
-  check_names(o.names);
+  for (const auto& argument : o.names) check_names(setup::names_in_argument(argument));
   setup::check_days("certs", o.days);
   setup::ensure_directory(o.directory, setup::private_directory_mode);
+  const bool had_ca = std::filesystem::exists(o.directory / "ca.pem");
   const auto ca = setup::read_or_create_ca(o.directory);
-  for (const auto& name : o.names) {
-    const auto file = o.directory / (name + ".pem");
-    setup::write_certificate(file, ca, {name}, o.days, setup::existing_key::replace);
+  // Scripts read the paths on stdout.
+  if (!had_ca)
+    complain("created a new CA in " + o.directory.string() +
+             ". No existing node trusts it; for an existing ensemble, give the --dir that has its CA");
+  setup::check_ca(ca, o.days);
+  for (const auto& argument : o.names) {
+    const auto names = setup::names_in_argument(argument);
+    const auto file = o.directory / (names.front() + ".pem");
+    setup::write_certificate(file, ca, names, o.days, setup::existing_key::replace);
     std::cout << file.string() << "\n";
   }
   std::cout << (o.directory / "ca.pem").string() << "\n" << std::flush;
@@ -95,7 +102,9 @@ run_command add_certs(CLI::App& app) {
                  "adds all certificates of each NAME to the revocation list DIR/ca.crl; if NAME is the path of a "
                  "certificate, adds only the certificates that have the same key")
       ->excludes("--days");
-  command->add_option("name", options->names, "host names or IP addresses of nodes, or names of clients")
+  command
+      ->add_option("name", options->names,
+                   "host names or IP addresses of nodes, or names of clients; NAME=OTHER,OTHER adds further names")
       ->type_name("NAME")
       ->required();
   return [options] { return certs_command(*options); };

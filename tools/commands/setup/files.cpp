@@ -1,10 +1,12 @@
 #include "tools/commands/setup/files.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 
+#include "persistence/backup/repository/sha256.hpp"
 #include "persistence/store/new_file.hpp"
 
 namespace troupe::tools::setup {
@@ -26,6 +28,17 @@ void write_file(const std::filesystem::path& file, const std::string& text, mode
     persistence::fail_file(file, "set the owner and the mode", errno);
   fresh.write(text);
   fresh.finish();
+}
+
+std::string content_if_present(const std::filesystem::path& file) {
+  if (!std::filesystem::exists(file)) return {};
+  return persistence::read_at(persistence::open_file(file, O_RDONLY), file, std::filesystem::file_size(file), 0);
+}
+
+std::string checksum_of(const std::string& content) {
+  backup::sha256 sum;
+  sum.add(content);
+  return sum.text();
 }
 
 void ensure_directory(const std::filesystem::path& directory, mode_t mode) {

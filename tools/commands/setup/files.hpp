@@ -1,5 +1,5 @@
 #pragma once
-/// Writes the files of a setup. Their modes do not depend on the umask.
+/// Reads and writes the files of a setup. Their modes do not depend on the umask.
 
 #include <sys/types.h>
 
@@ -15,6 +15,12 @@ inline constexpr mode_t public_directory_mode = 0755;
 
 /// Replaces the file atomically. If root replaces a file, the file keeps its owner.
 void write_file(const std::filesystem::path&, const std::string& text, mode_t);
+
+/// Empty if the file does not exist.
+std::string content_if_present(const std::filesystem::path&);
+
+/// SHA-256, in hexadecimal.
+std::string checksum_of(const std::string& content);
 
 /// An existing directory keeps its mode.
 void ensure_directory(const std::filesystem::path&, mode_t);

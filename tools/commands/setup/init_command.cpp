@@ -1,21 +1,19 @@
-/// `troupe init`: writes the files of a secured ensemble, and prints the line that installs them on each machine.
+/// `troupe init`: writes the files of a secured ensemble, and prints how to install them.
 
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
 
-#include "actors/config/configuration_source.hpp"
 #include "actors/peer/secret.hpp"
-#include "base/plain_text.hpp"
 #include "base/secret_file.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
-#include "persistence/backup/repository/sha256.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/setup/ca_rotation.hpp"
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
-#include "tools/commands/setup/init_plan.hpp"
+#include "tools/commands/setup/init_directory.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/commands/setup/secured_ensemble.hpp"
 
@@ -24,23 +22,20 @@ namespace troupe::tools::setup {
 namespace {
 
 const std::string checksums_file = "secrets.sha256";
+const std::string days_file = "days";
 
 struct init_options {
   init_request request;
-  int days = default_days;
+  std::optional<int> days;
+  std::string rotation_step;  ///< empty: none
 };
 
-std::optional<std::string> text_if_present(const std::filesystem::path& file) {
-  if (!std::filesystem::exists(file)) return std::nullopt;
-  const auto bytes = read_configuration_file(file);
-  if (!bytes.error.empty()) throw usage_error(bytes.error);
-  return plain_text(bytes.text);
-}
-
-init_plan plan_in_directory(const init_request& request) {
-  return plan_init(
-      request, {text_if_present(request.directory / settings_file), text_if_present(request.directory / members_file),
-                std::filesystem::exists(request.directory / revocation_file)});
+int remembered_days(const std::filesystem::path& directory) {
+  const auto file = directory / days_file;
+  if (!std::filesystem::exists(file)) return default_days;
+  const auto days = parse_integer<int>(secret_text(read_secret_file(file))).value_or(0);
+  check_days(file.string(), days);
+  return days;
 }
 
 /// A new CA or secret would cut a machine off from the others, and a new key would make the backups unreadable.
@@ -58,15 +53,19 @@ void require_earlier_secrets(const std::filesystem::path& directory, const init_
 
 /// In the format of sha256sum.
 std::string checksum_line(const std::string& content, const std::string& file) {
-  backup::sha256 sum;
-  sum.add(content);
-  return sum.text() + "  " + file + "\n";
+  return checksum_of(content) + "  " + file + "\n";
 }
 
 void write_plan(const std::filesystem::path& directory, const init_plan& plan, int days) {
   std::vector<node_place> places;
   places.reserve(plan.machines.size());
-  for (const auto& one : plan.machines) places.push_back({{one.host}, one.directory});
+  for (const auto& one : plan.machines) {
+    auto names = one.further_names;
+    names.insert(names.begin(), one.host);
+    // A browser reaches the console through a tunnel.
+    if (std::ranges::count(names, "localhost") == 0) names.emplace_back("localhost");
+    places.push_back({names, one.directory});
+  }
   write_certificates(directory, places, days);
   // `sha256sum --ignore-missing` fails if no listed file exists, as on a new machine. So the list begins with /dev/null.
   auto checksums = checksum_line("", "/dev/null");
@@ -84,12 +83,14 @@ void write_plan(const std::filesystem::path& directory, const init_plan& plan, i
   }
   for (const auto& one : plan.machines) write_file(one.directory / "node.conf", one.node_conf, public_mode);
   if (!plan.prometheus_job.empty()) write_file(directory / "prometheus.yml", plan.prometheus_job, public_mode);
+  write_history(directory, plan);
   // These two files come last: once they exist, a later run refuses to create a missing secret.
   write_file(directory / members_file, plan.members, public_mode);
   write_file(directory / settings_file, plan.settings, public_mode);
 }
 
-/// The line first checks that it replaces no secret, because a machine may have the only copy of the key of existing backups.
+/// The line runs `troupe apply`, unless the machine has release 0.9, which lacks that command. For such a machine, the
+/// line first checks that it replaces no secret, because a machine may have the only copy of the key of existing backups.
 /// The archive carries the owners and modes, because the user who runs `init` cannot give files to the user troupe.
 /// On a machine without the group troupe, the files get the group 0.
 std::string installation_line(const std::filesystem::path& directory, const machine& one) {
@@ -97,8 +98,9 @@ std::string installation_line(const std::filesystem::path& directory, const mach
   return ssh + " 'sudo sha256sum -c --quiet --ignore-missing' < " +
          status::shell_word((directory / checksums_file).string()) + " && tar -cC " +
          status::shell_word(one.directory.string()) + " --owner=0 --group=troupe:0 --mode=g+r . | " + ssh +
-         " 'sudo tar -xmC /etc/troupe --no-overwrite-dir && sudo systemctl enable troupe && sudo systemctl "
-         "reload-or-restart troupe'";
+         " 'sh -c \"if troupe apply --help > /dev/null 2>&1; then sudo troupe apply --from=- --replace-node-conf; "
+         "else sudo tar -xmC /etc/troupe --no-overwrite-dir && sudo systemctl enable troupe && "
+         "sudo systemctl reload-or-restart troupe; fi\"'";
 }
 
 /// A later run only adds machines. Without this list, a misspelled host of an earlier run would stay a member unnoticed.
@@ -118,16 +120,19 @@ void print_member_changes(std::ostream& out, const init_plan& plan) {
     const auto command = "sudo troupe member add " + std::to_string(one.id) + " " +
                          status::shell_word(endpoint{one.host, plan.peer_port}.text()) +
                          " --config-file=/etc/troupe/node.conf";
-    out << "  ssh " << first.host << " " << status::shell_word(command) << "\n";
+    // ssh would otherwise read the following lines from a shell that gets them through a pipe.
+    out << "  ssh " << first.host << " " << status::shell_word(command) << " < /dev/null\n";
   }
 }
 
-void print_instructions(std::ostream& out, const init_options& options, const init_plan& plan) {
+void print_instructions(std::ostream& out, const init_options& options, const init_plan& plan, int days) {
   const auto& directory = options.request.directory;
   const auto file = [&](const std::string& name) { return (directory / name).string(); };
   out << (plan.is_first_run ? "Wrote the files of a secured ensemble to " : "Updated the files in ")
-      << directory.string() << ". All certificates are valid for " << options.days
-      << (options.days == 1 ? " day" : " days") << " from now.\n"
+      << directory.string() << ". "
+      << (days < 0 ? "No certificate is valid, because the CA has expired.\n"
+                   : "All certificates are valid for " + std::to_string(days) + (days == 1 ? " day" : " days") +
+                         " from now.\n")
       << "Keep that directory secret, and keep a copy of it: it has the keys of the ensemble.\n";
   if (const auto& repository = options.request.repository) {
     out << (repository->starts_with('/')
@@ -137,11 +142,13 @@ void print_instructions(std::ostream& out, const init_options& options, const in
                 : "Each machine needs credentials for " + *repository + ", such as AWS keys in /etc/default/troupe.\n");
   }
   if (!plan.is_first_run) print_machines(out, directory, plan);
-  out << "\nInstall Troupe's package on each machine. Then these lines copy the files, and start or reload each "
-         "node:\n\n";
+  out << "\nInstall Troupe's package on each machine. Then check and change one machine at a time:\n\n"
+      << "  troupe deploy --dir=" << status::shell_word(directory.string()) << "\n\n"
+      << "Without that command, these lines copy the files, and start or reload each node:\n\n";
   for (const auto& one : plan.machines) out << "  " << installation_line(directory, one) << "\n";
-  out << "\nIf a line prints FAILED, it has changed nothing: the machine already has other secrets. Run `troupe init`\n"
-         "with the --dir from which that machine was set up.\n";
+  out << "\nIf a line prints FAILED, it has changed nothing. If it names a secret, run `troupe init` with the --dir "
+         "from\n"
+         "which that machine was set up.\n";
   if (plan.adds_settings)
     out << "\nA reload does not apply most settings. If the nodes were already running, then run\n"
            "`sudo systemctl restart troupe` on one machine at a time.\n";
@@ -157,15 +164,29 @@ void print_instructions(std::ostream& out, const init_options& options, const in
 
 int init_command(const init_options& options) {
   const auto& directory = options.request.directory;
-  check_days("init", options.days);
+  if (options.days) check_days("init", *options.days);
   if (directory.empty()) throw usage_error("init: --dir is empty; name the directory for the files");
-  plan_in_directory(options.request);  // An invalid request must not leave a directory behind.
+  // An invalid request must not leave a directory behind.
+  if (plan_in_directory(options.request).is_first_run && !options.rotation_step.empty())
+    throw usage_error("--rotate-ca: " + directory.string() + " has no ensemble yet; give the --dir of your ensemble");
   ensure_directory(directory, private_directory_mode);
   const directory_lock lock(directory);
   const auto plan = plan_in_directory(options.request);
   require_earlier_secrets(directory, plan);
-  write_plan(directory, plan, options.days);
-  print_instructions(std::cout, options, plan);
+  const auto days = options.days ? *options.days : remembered_days(directory);
+  const auto advice = options.rotation_step.empty() ? "" : rotate_ca(directory, options.rotation_step);
+  const auto valid_days = check_ca(read_or_create_ca(directory), days);
+  if (valid_days < 0 && options.rotation_step.empty())
+    throw usage_error("nothing was changed: run this command with --rotate-ca=trust, and then with --rotate-ca=switch");
+  write_plan(directory, plan, days);
+  if (options.days) write_file(directory / days_file, std::to_string(days) + "\n", public_mode);
+  for (const auto& one : plan.machines) {
+    if (one.is_new && one.host.find('_') != std::string::npos)
+      complain("warning: ZooKeeper's Java client cannot connect to " + one.host +
+               " with TLS, because the name has '_'");
+  }
+  print_instructions(std::cout, options, plan, valid_days);
+  if (!advice.empty()) std::cout << "\nRotation of the CA: deploy these files, and " << advice << ".\n";
   return std::cout.flush() ? 0 : 1;
 }
 
@@ -180,7 +201,7 @@ run_command add_init(CLI::App& app) {
   auto& request = options->request;
   auto* command = app.add_subcommand(
       "init",
-      "Writes the files of a secured ensemble, and prints one line for each machine that installs them.\n"
+      "Writes the files of a secured ensemble, which `troupe deploy` then brings to the machines.\n"
       "A later run adds the machines that it names and renews all certificates. It never replaces a secret.");
   command->add_option("--dir", request.directory, "directory for the files, the CA and the secrets")
       ->type_name("DIR")
@@ -193,8 +214,17 @@ run_command add_init(CLI::App& app) {
       ->add_option("--set", request.settings, "sets a configuration key of all nodes, such as memory=4GiB; repeatable")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
-  command->add_option("--days", options->days, "validity of the certificates in days (default: 365)")->type_name("N");
-  command->add_option("host", request.hosts, "host names or IP addresses by which clients and nodes reach the machines")
+  command->add_option("--days", options->days, "validity of the certificates in days (default: as last time, or 365)")
+      ->type_name("N");
+  command
+      ->add_option("--rotate-ca", options->rotation_step,
+                   "takes one step of replacing the CA: trust, switch or finish; deploy after each step")
+      ->type_name("STEP")
+      ->check(CLI::IsMember({"trust", "switch", "finish"}).description(""));
+  command
+      ->add_option("host", request.hosts,
+                   "host names or IP addresses by which clients and nodes reach the machines;\n"
+                   "HOST=NAME,NAME adds further names to a machine's certificate")
       ->type_name("HOST");
   return [options] { return setup::init_command(*options); };
 }

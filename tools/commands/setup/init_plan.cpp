@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <sstream>
+#include <utility>
 
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/configuration_source.hpp"
 #include "actors/config/configuration_value.hpp"
+#include "actors/node/check/service_sandbox.hpp"
 #include "base/plain_text.hpp"
 #include "base/printable.hpp"
 #include "base/text.hpp"
@@ -54,14 +56,14 @@ std::vector<machine> listed_machines(const std::string& text, const std::filesys
     std::istringstream words(line.substr(0, line.find_first_of(";#")));
     std::string id_text;
     std::string host;
-    std::string rest;
-    words >> id_text >> host >> rest;
+    words >> id_text >> host;
     if (id_text.empty()) continue;
     machine listed;
     listed.id = parse_integer<int>(id_text).value_or(0);
-    if (listed.id < 1 || listed.id > max_id || host.empty() || !rest.empty())
+    if (listed.id < 1 || listed.id > max_id || host.empty())
       throw usage_error(place + ": a line must have an id from 1 to 255 and a host, such as `1 zoo1`");
     listed.host = checked_host(host, place);
+    for (std::string name; words >> name;) listed.further_names.push_back(checked_host(name, place));
     if (has_host(machines, listed.host) || std::ranges::count(machines, listed.id, &machine::id) != 0)
       throw usage_error(place + ": an earlier line has the id " + id_text + " or the host " + host +
                         "; list each machine once");
@@ -70,20 +72,57 @@ std::vector<machine> listed_machines(const std::string& text, const std::filesys
   return machines;
 }
 
+/// A second id for the same machine would cost the quorum, so a name that looks like another name of a listed machine is refused.
+void refuse_other_name(const std::string& host, const std::vector<machine>& machines) {
+  const auto is_short_for = [](const std::string& name, const std::string& full) {
+    return name.find('.') == std::string::npos && full.starts_with(name + ".");
+  };
+  for (const auto& one : machines) {
+    const bool is_same = is_short_for(host, one.host) || is_short_for(one.host, host) ||
+                         std::ranges::count(one.further_names, host) != 0;
+    if (one.is_new || !is_same) continue;
+    throw usage_error("init: '" + host + "' seems to be the machine " + one.host + ", which is node " +
+                      std::to_string(one.id) + ". To give that machine a further name, write " + one.host + "=" + host +
+                      ". If it is another machine, add its line to the file `members`");
+  }
+}
+
+/// Appends the name to the machine's line, before a comment.
+void add_further_name(const std::string& name, machine& to, std::string& members) {
+  if (name == to.host || std::ranges::count(to.further_names, name) != 0) return;
+  to.further_names.push_back(name);
+  std::istringstream lines(std::exchange(members, {}));
+  for (std::string line; std::getline(lines, line);) {
+    const auto content = line.substr(0, line.find_first_of(";#"));
+    int id = 0;
+    std::istringstream(content) >> id;
+    if (id == to.id) line.insert(content.find_last_not_of(" \t") + 1, " " + name);
+    members += line + "\n";
+  }
+}
+
+void add_machine(const std::string& host, init_plan& plan) {
+  refuse_other_name(host, plan.machines);
+  machine added;
+  added.host = host;
+  added.id = plan.machines.empty() ? 1 : std::ranges::max(plan.machines, {}, &machine::id).id + 1;
+  if (added.id > max_id) throw usage_error("init: '" + host + "' would get an id above 255, the highest node id");
+  added.is_new = true;
+  plan.members += std::to_string(added.id) + " " + host + "\n";
+  plan.machines.push_back(added);
+}
+
 void add_machines(const std::vector<std::string>& hosts, init_plan& plan) {
   std::vector<std::string> seen;
   for (const auto& given : hosts) {
-    machine added;
-    added.host = checked_host(given, "init");
-    if (std::ranges::count(seen, added.host) != 0)
+    const auto names = names_in_argument(given);
+    const auto host = checked_host(names.front(), "init");
+    if (std::ranges::count(seen, host) != 0)
       throw usage_error("init: '" + given + "' is named twice; each node needs its own machine");
-    seen.push_back(added.host);
-    if (has_host(plan.machines, added.host)) continue;
-    added.id = plan.machines.empty() ? 1 : std::ranges::max(plan.machines, {}, &machine::id).id + 1;
-    if (added.id > max_id) throw usage_error("init: '" + given + "' would get an id above 255, the highest node id");
-    added.is_new = true;
-    plan.members += std::to_string(added.id) + " " + added.host + "\n";
-    plan.machines.push_back(added);
+    seen.push_back(host);
+    if (!has_host(plan.machines, host)) add_machine(host, plan);
+    auto& named = *std::ranges::find(plan.machines, host, &machine::host);
+    for (const auto& name : names) add_further_name(checked_host(name, "init"), named, plan.members);
   }
   if (plan.machines.empty())
     throw usage_error("init: name the machines of the ensemble, as in `troupe init --dir=prod zoo1 zoo2 zoo3`");
@@ -178,6 +217,25 @@ node_config checked_config(const std::string& settings, const std::vector<machin
   return std::move(read.config);
 }
 
+std::vector<std::string> places_closed_to_service(const node_config& config) {
+  const actors::service_sandbox packaged;
+  auto errors = packaged.closed_places(config);
+  const bool has_directory = !config.backup.to.empty() && !config.backup.in_s3();
+  const auto why = has_directory ? packaged.objection(config.backup.to, true) : "";
+  if (!why.empty()) errors.push_back(config.backup.to.string() + " (the backup repository): " + why);
+  return errors;
+}
+
+/// Only the command line is refused. The machines may have a drop-in for the unit, which `troupe apply` takes into account.
+void refuse_closed_places(const node_config& config, const std::vector<std::string>& earlier,
+                          const std::filesystem::path& file) {
+  for (const auto& error : places_closed_to_service(config)) {
+    if (std::ranges::count(earlier, error) != 0) continue;
+    throw usage_error(error + "\nif you have opened that place on all machines, write the setting into " +
+                      file.string() + " instead");
+  }
+}
+
 std::string prometheus_job(const init_plan& plan) {
   const auto port = plan.config.secure_metrics_port;
   if (port == 0) return {};
@@ -214,18 +272,22 @@ init_plan plan_init(const init_request& request, const earlier_run& earlier) {
 
   const auto requested = requested_settings(request);
   bool had_backup_key = false;
+  std::vector<std::string> closed_before;
   const auto uses_backup_key = [](const node_config& config) {
     return config.backup.key_file == installed_directory / backup_key_file;
   };
   if (earlier.settings) {
     const auto settings = with_final_newline(*earlier.settings);
-    had_backup_key = uses_backup_key(checked_config(settings, plan.machines, file));
+    const auto before = checked_config(settings, plan.machines, file);
+    had_backup_key = uses_backup_key(before);
+    closed_before = places_closed_to_service(before);
     plan.settings = extended_settings(settings, requested, file);
     plan.adds_settings = plan.settings != settings;
   } else {
     plan.settings = first_settings(requested);
   }
   plan.config = checked_config(plan.settings, plan.machines, file);
+  refuse_closed_places(plan.config, closed_before, file);
 
   plan.secrets.push_back({peer_secret_file, plan.is_first_run});
   if (uses_backup_key(plan.config)) plan.secrets.push_back({backup_key_file, !had_backup_key});
@@ -238,8 +300,8 @@ init_plan plan_init(const init_request& request, const earlier_run& earlier) {
   for (auto& one : plan.machines) {
     one.directory = request.directory / "nodes" / one.host;
     one.node_conf =
-        "; Written by `troupe init`. The next installation replaces this file, so make changes in " + settings_file +
-        ".\n" + with_lines(plan.settings, "id = " + std::to_string(one.id) + "\n" + members + "\n" + revocation, file);
+        node_conf_heading + " The next installation replaces this file, so make changes in " + settings_file + ".\n" +
+        with_lines(plan.settings, "id = " + std::to_string(one.id) + "\n" + members + "\n" + revocation, file);
   }
   plan.prometheus_job = prometheus_job(plan);
   return plan;

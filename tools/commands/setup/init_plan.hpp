@@ -2,9 +2,12 @@
 /// What `troupe init` writes, decided without I/O. The layout of its directory:
 ///
 ///   DIR/common.conf     the settings of all nodes; the user may edit it
-///   DIR/members         a line "ID HOST" for each machine; the user may edit it
+///   DIR/members         a line "ID HOST [FURTHER NAMES]" for each machine; the user may edit it
 ///   DIR/ca.pem, ca.key, admin.pem, app.pem, peer-secret, backup.key
 ///   DIR/issued.crt, ca.crl    see revocation.hpp
+///   DIR/days            the last --days
+///   DIR/next-ca/        see ca_rotation.hpp
+///   DIR/.history        see init_directory.hpp
 ///   DIR/prometheus.yml
 ///   DIR/nodes/HOST/     what belongs into /etc/troupe on that machine; made from the files above by every run
 
@@ -19,12 +22,13 @@ namespace troupe::tools::setup {
 
 inline const std::string settings_file = "common.conf";
 inline const std::string members_file = "members";
+inline const std::string node_conf_heading = "; Written by `troupe init`.";
 
 struct init_request {
   std::filesystem::path directory;
-  std::vector<std::string> hosts;
-  std::vector<std::string> settings;  ///< KEY=VALUE
-  std::optional<std::string> repository;
+  std::vector<std::string> hosts{};     ///< HOST or HOST=NAME,NAME
+  std::vector<std::string> settings{};  ///< KEY=VALUE
+  std::optional<std::string> repository{};
 };
 
 /// The texts of the two files that an earlier run has written. A first run has neither.
@@ -37,7 +41,8 @@ struct earlier_run {
 struct machine {
   int id = 0;
   std::string host;
-  bool is_new = false;  ///< the file `members` did not list it
+  std::vector<std::string> further_names;  ///< for its certificate
+  bool is_new = false;                     ///< the file `members` did not list it
   std::filesystem::path directory;
   std::string node_conf;
 };

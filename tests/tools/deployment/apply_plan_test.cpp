@@ -1,0 +1,133 @@
+#include "tools/deployment/apply_plan.hpp"
+
+#include <doctest/doctest.h>
+
+#include "base/text.hpp"
+
+namespace troupe::tools::deployment {
+namespace {
+
+file_set deployed_files() {
+  return {.files = {{"node.conf", "1"}, {"node.pem", "1"}, {"ca.pem", "1"}, {"peer-secret", "1"}, {".history", "1"}},
+          .settings = {{"id", {"1"}}, {"memory", {"1GiB"}}, {"tls-ca", {"ca.pem"}}, {"password", {"old word", true}}},
+          .cas = {"CN=first"},
+          .history = {"a", "b"}};
+}
+
+struct deployed_machine {
+  machine_state machine{.installed = deployed_files(),
+                        .record = deployed_files().files,
+                        .origin = configured_by::init,
+                        .has_data = true,
+                        .is_running = true};
+  file_set wanted = deployed_files();
+
+  void set(const std::string& key, const std::string& value) {
+    wanted.files["node.conf"] = "2";
+    wanted.settings[key].value = value;
+  }
+  apply_plan plan(const apply_consent& consent = {}) const { return plan_apply(machine, wanted, consent); }
+  bool is_refused(const std::string& text, const apply_consent& consent = {}) const {
+    return joined(plan(consent).refusals, "\n").find(text) != std::string::npos;
+  }
+};
+
+TEST_CASE_FIXTURE(deployed_machine, "the same files change nothing") {
+  CHECK(plan().changed_files.empty());
+  CHECK(plan().refusals.empty());
+  CHECK(plan().restart_keys.empty());
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "only a setting that no reload applies needs a restart") {
+  wanted.files["node.pem"] = "2";
+  set("log-level", "debug");
+  set("members", "more");
+  set("tls-ca", "other.pem");
+  CHECK(plan().restart_keys.empty());
+  set("memory", "2GiB");
+  set("peer-tls-certificate", "node.pem");
+  CHECK(plan().restart_keys == std::set<std::string>{"memory", "peer-tls-certificate"});
+  machine.is_running = false;
+  CHECK(plan().restart_keys.empty());
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "a restart stays pending when the files are installed already") {
+  machine.pending_keys = {"memory"};
+  CHECK(plan().restart_keys == machine.pending_keys);
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "the differences show no secret") {
+  set("memory", "2GiB");
+  set("password", "new word");
+  CHECK(plan().differences ==
+        std::vector<std::string>{"node.conf: memory: 1GiB -> 2GiB", "node.conf: password: another value (not shown)"});
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "an edit by hand is replaced only with consent") {
+  machine.installed.files["node.conf"] = "edited";
+  CHECK(is_refused("node.conf was edited"));
+  CHECK(plan({.replaces_node_conf = true}).refusals.empty());
+  CHECK(plan({.replaces_node_conf = true}).warnings.size() == 1);
+  machine.installed.files["ca.pem"] = "edited";
+  CHECK(is_refused("ca.pem was edited", {.replaces_node_conf = true}));
+  CHECK(plan({.overwrites = true}).refusals.empty());
+  wanted.files = machine.installed.files;
+  CHECK(plan().refusals.empty());
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "the history must continue that of the machine") {
+  wanted.history = {"a", "b", "c"};
+  CHECK(plan().refusals.empty());
+  for (const auto& other : std::vector<std::vector<std::string>>{{}, {"a"}, {"a", "c"}, {"a", "c", "b"}}) {
+    wanted.history = other;
+    CHECK(is_refused("another copy", {.replaces_node_conf = true}));
+    CHECK(plan({.overwrites = true}).refusals.empty());
+  }
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "a machine without a record gets a warning, and does not lose a CA") {
+  machine.record.reset();
+  machine.installed.history.clear();
+  set("memory", "2GiB");
+  wanted.cas.insert("CN=second");
+  CHECK(plan().refusals.empty());
+  CHECK(plan().warnings.size() == 1);
+  machine.installed.cas = {"CN=rotated"};
+  CHECK(is_refused("a CA that the directory does not know"));
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "no consent puts files on the wrong machine") {
+  std::string reason;
+  SUBCASE("another id") {
+    set("id", "4");
+    reason = "this machine is node 1";
+  }
+  SUBCASE("another secret") {
+    wanted.files["peer-secret"] = "2";
+    reason = "another ensemble";
+  }
+  SUBCASE("a migrated node") {
+    machine.origin = configured_by::other;
+    machine.is_running = false;
+    reason = "did not create";
+  }
+  SUBCASE("a service with a zoo.cfg") {
+    machine.uses_other_configuration = true;
+    reason = "TROUPE_OPTIONS";
+  }
+  SUBCASE("a running standalone node") {
+    machine.origin = configured_by::package;
+    reason = "systemctl stop";
+  }
+  CHECK(is_refused(reason, {.overwrites = true}));
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "a peer that refuses the installed files too does not block a repair") {
+  CHECK(is_new_refusal(machine, 2, {2}));
+  CHECK_FALSE(is_new_refusal(machine, 3, {2}));
+  machine.origin = configured_by::package;
+  CHECK(is_new_refusal(machine, 3, {}));
+}
+
+}  // namespace
+}  // namespace troupe::tools::deployment

@@ -1,0 +1,261 @@
+/// `troupe apply`: checks and installs the files of one node, on that node's machine.
+
+#include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <iostream>
+#include <memory>
+
+#include "actors/config/service_paths.hpp"
+#include "actors/kerberos/environment.hpp"
+#include "actors/node/check/restart_check.hpp"
+#include "base/printable.hpp"
+#include "base/text.hpp"
+#include "persistence/directory/small_files.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/common/node_source.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/setup/certificates.hpp"
+#include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/machine_files.hpp"
+#include "tools/commands/setup/machine_service.hpp"
+#include "tools/commands/setup/programs.hpp"
+
+namespace troupe::tools::setup {
+
+namespace {
+
+const std::filesystem::path service_folder = service_paths::configuration_dir;
+const std::filesystem::path apply_run_folder = "/run/troupe-apply";
+
+struct apply_options {
+  std::filesystem::path source;
+  deployment::apply_consent consent;
+  bool is_dry_run = false;
+  bool prints_json = false;
+  bool skips_peers = false;
+  bool is_only_certificate = false;
+  std::string restart = "never";
+  bool is_forced = false;
+  bool waits = false;
+  int timeout_s = 300;
+};
+
+class apply_run {
+ public:
+  apply_run(const apply_options& options, const std::filesystem::path& source, const actors::service_user& user)
+      : options_(options), user_(user), names_(names_to_install(source)), staged_(source, names_, user.group) {
+    wanted_ = read_file_set(staged_.path(), names_);
+    wanted_.history = read_history(source);
+    read_machine();
+    plan_ = deployment::plan_apply(machine_, wanted_, options.consent);
+    report_ = {.differences = plan_.differences,
+               .errors = plan_.refusals,
+               .warnings = plan_.warnings,
+               .restart_keys = plan_.restart_keys,
+               .has_work = !plan_.changed_files.empty() || needs_reload_ || !machine_.record,
+               .is_new = machine_.origin != deployment::configured_by::init,
+               .is_running = machine_.is_running};
+    if (report_.errors.empty()) check_new_files();
+  }
+
+  int run() {
+    if (options_.prints_json) return print_report();
+    for (const auto& line : report_.differences) std::cout << printable(line) << std::endl;
+    for (const auto& warning : report_.warnings) complain("warning: " + warning);
+    auto errors = report_.errors;
+    for (const auto& [peer, refusal] : report_.peer_refusals)
+      errors.push_back(refusal + "; --no-peers skips this check");
+    if (!errors.empty()) throw usage_error(joined(errors, "\n") + "\nFAILED: nothing was changed on this machine");
+    if (options_.is_dry_run) {
+      std::cout << "Dry run: nothing was changed.\n";
+      return 0;
+    }
+    install_and_activate();
+    if (options_.waits) await_sync(id_, options_.timeout_s);
+    return std::cout.flush() ? 0 : 1;
+  }
+
+ private:
+  std::vector<std::string> names_to_install(const std::filesystem::path& source) const {
+    for (const std::string name : {"node.conf", "node.pem", "ca.pem", "peer-secret"}) {
+      if (std::filesystem::exists(source / name)) continue;
+      throw usage_error("--from=" + options_.source.string() + " has no " + name +
+                        "; give a folder nodes/HOST of `troupe init`, or its tar archive");
+    }
+    if (options_.is_only_certificate) return {deployment::certificate_file};
+    return file_names_in(source);
+  }
+
+  void read_machine() {
+    machine_.installed = read_file_set(service_folder, names_);
+    machine_.origin = origin_of_installed(machine_.installed, wanted_);
+    const auto service = local_node_source();
+    machine_.uses_other_configuration = !service.empty() && service.file() != service_paths::node_conf;
+    node_actor_config caf;
+    const auto installed = load_as_installed(service_folder, caf);
+    // The place of the data is unknown if the file has errors.
+    machine_.has_data =
+        !installed.errors.empty() || std::filesystem::exists(installed.config.data_dir / persistence::identity_file);
+    invocation_ = service_invocation();
+    machine_.is_running = !invocation_.empty();
+    const auto record = read_record(service_folder);
+    if (!record) return;
+    machine_.record = record->files;
+    if (record->invocation != invocation_) return;
+    machine_.pending_keys = record->restart_keys;
+    needs_reload_ = record->needs_reload;
+  }
+
+  actors::check_result check_folder(const std::filesystem::path& folder, bool is_staged) const {
+    actors::check_options how{.user = user_,
+                              .sandbox = actors::service_sandbox::of_this_machine(),
+                              .asks_peers = !options_.skips_peers,
+                              .checks_repository = is_staged};
+    if (is_staged) how.staging = actors::staged_files{folder, service_folder};
+    const auto load = [&] {
+      node_actor_config caf;
+      auto loaded = load_as_installed(folder, caf);
+      kerberos::use_configuration(loaded.config.kerberos_config);
+      return loaded;
+    };
+    return actors::check_restart(load, how);
+  }
+
+  bool changes_repository() const {
+    return std::ranges::any_of(wanted_.settings, [&](const auto& one) {
+      const auto& installed = machine_.installed.settings;
+      const bool is_same = installed.contains(one.first) && installed.at(one.first).value == one.second.value;
+      return one.first.starts_with("backup.") && !is_same;
+    });
+  }
+
+  void check_new_files() {
+    const auto result = check_folder(staged_.path(), true);
+    for (const auto& error : result.errors) report_.errors.push_back("the node would not start: " + error);
+    if (!result.errors.empty()) return;
+    id_ = parse_integer<int>(wanted_.settings.at("id").value).value_or(0);
+    // The outage of a repository that is already in use must not block other changes, such as a renewal.
+    auto& of_repository = changes_repository() ? report_.errors : report_.warnings;
+    of_repository.insert(of_repository.end(), result.repository_errors.begin(), result.repository_errors.end());
+    report_.warnings.insert(report_.warnings.end(), result.certificate_warnings.begin(),
+                            result.certificate_warnings.end());
+    if (result.refusals.empty()) return;
+    const auto accepting = check_folder(service_folder, false).accepting_peers;
+    for (const auto& [peer, reason] : result.refusals) {
+      const bool stops = restarts() || deployment::is_new_refusal(machine_, peer, {accepting.begin(), accepting.end()});
+      const auto text = "the connection with node " + std::to_string(peer) + " would be refused: " + reason;
+      if (stops)
+        report_.peer_refusals[std::to_string(peer)] = text;
+      else
+        report_.warnings.push_back(text);
+    }
+  }
+
+  int print_report() {
+    const auto installed = certificates_of(content_if_present(service_folder / deployment::certificate_file));
+    if (!installed.empty()) report_.certificate = installed.front().pem;
+    if (report_.is_running && !report_.is_new && report_.errors.empty()) describe_ensemble(id_, report_);
+    std::cout << deployment::report_json(report_) << std::endl;
+    return std::cout && report_.errors.empty() && report_.peer_refusals.empty() ? 0 : 2;
+  }
+
+  bool restarts() const {
+    const bool is_wanted =
+        options_.restart == "always" || (options_.restart == "if-needed" && !plan_.restart_keys.empty());
+    return machine_.is_running && is_wanted;
+  }
+
+  void install_and_activate() {
+    if (restarts() && !options_.is_forced) await_safe_stop(id_, options_.timeout_s);
+    deployment_record record{machine_.record.value_or(machine_.installed.files), invocation_, plan_.restart_keys, true};
+    for (const auto& [name, checksum] : wanted_.files) record.files[name] = checksum;
+    if (!plan_.changed_files.empty()) {
+      const auto former = staged_.install(plan_.changed_files, record);
+      std::cout << "The former files are in " << former.string() << "." << std::endl;
+    }
+    control_service("enable");
+    if (!machine_.is_running || restarts()) {
+      control_service("restart");
+      std::cout << (machine_.is_running ? "Restarted" : "Started") << " node " << id_ << ".\n";
+    } else {
+      control_service("reload");
+      std::cout << (report_.has_work ? "Reloaded node " + std::to_string(id_) + ".\n" : "No file has changed.\n");
+      if (!plan_.restart_keys.empty())
+        std::cout << "Node " << id_ << " needs a restart for " << printable(joined(plan_.restart_keys, ", ")) << ".\n";
+    }
+    record.needs_reload = false;
+    write_record(service_folder, record);
+  }
+
+  const apply_options& options_;
+  actors::service_user user_;
+  std::vector<std::string> names_;  ///< of the files to install
+  staged_folder staged_;
+  deployment::file_set wanted_;
+  deployment::machine_state machine_;
+  std::string invocation_;
+  bool needs_reload_ = false;  ///< An earlier run was interrupted after it had installed its files.
+  int id_ = 0;                 ///< of the node; 0 until the new files have passed the check
+  deployment::apply_plan plan_;
+  deployment::machine_report report_;
+};
+
+int apply_command(const apply_options& options) {
+  const bool is_archive = options.source == "-";
+  if (!is_archive && !std::filesystem::is_directory(options.source))
+    throw usage_error("--from=" + options.source.string() + " is not a folder; give nodes/HOST of `troupe init`");
+  if (::geteuid() != 0) throw usage_error("apply: only root can install a node's files; run the command with sudo");
+  const auto user = actors::find_user("troupe");
+  if (!user || !std::filesystem::exists(service_folder))
+    throw usage_error("apply: this machine lacks the user troupe or /etc/troupe; install Troupe's package first");
+  spdlog::set_level(spdlog::level::off);  // The code of the start logs its progress.
+  ::umask(S_IRWXG | S_IRWXO);
+  adopt_service_environment();
+  ensure_directory(apply_run_folder, private_directory_mode);
+  const directory_lock lock(apply_run_folder);
+  const scratch_folder unpacked(apply_run_folder / "files");
+  if (is_archive) output_of_program({"tar", "-xpmf", "-", "-C", unpacked.path().string()}, std::nullopt);
+  return apply_run(options, is_archive ? unpacked.path() : options.source, *user).run();
+}
+
+}  // namespace
+
+}  // namespace troupe::tools::setup
+
+namespace troupe::tools {
+
+run_command add_apply(CLI::App& app) {
+  auto options = std::make_shared<setup::apply_options>();
+  auto* command = app.add_subcommand(
+      "apply",
+      "Checks one node's files of `troupe init`, installs them on this machine, and starts or reloads the node.\n"
+      "`troupe deploy` runs it on each machine, and so can a tool such as Ansible. It needs root.");
+  command->add_option("--from", options->source, "the folder nodes/HOST, or - for a tar archive of it on stdin")
+      ->type_name("DIR")
+      ->required();
+  auto* dry_run = command->add_flag("--dry-run", options->is_dry_run, "only checks, and prints what would change");
+  command->add_flag("--json", options->prints_json, "with --dry-run: prints one line of JSON")->needs(dry_run);
+  command->add_flag("--overwrite", options->consent.overwrites,
+                    "also replaces edits by hand, and a deployment from another copy of the directory");
+  command->add_flag("--replace-node-conf", options->consent.replaces_node_conf,
+                    "also replaces an edit of node.conf by hand");
+  command->add_flag("--no-peers", options->skips_peers, "does not ask the peers whether they accept the new files");
+  command->add_flag("--only-certificate", options->is_only_certificate, "installs only node.pem");
+  command
+      ->add_option("--restart", options->restart,
+                   "restarts a running node once it is safe to stop: never (default), if-needed or always")
+      ->type_name("WHEN")
+      ->check(CLI::IsMember({"never", "if-needed", "always"}).description(""));
+  command->add_flag("--force-restart", options->is_forced, "with --restart: also if the node is not safe to stop");
+  command->add_flag("--wait", options->waits, "waits until the node is in sync");
+  command->add_option("--timeout", options->timeout_s, "limit of each wait (default: 300)")
+      ->type_name("SECONDS")
+      ->check(CLI::PositiveNumber.description(""));
+  return [options] { return setup::apply_command(*options); };
+}
+
+}  // namespace troupe::tools

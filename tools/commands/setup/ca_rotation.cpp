@@ -1,0 +1,48 @@
+#include "tools/commands/setup/ca_rotation.hpp"
+
+#include "tools/commands/commands.hpp"
+#include "tools/commands/setup/certificates.hpp"
+#include "tools/commands/setup/files.hpp"
+
+namespace troupe::tools::setup {
+
+namespace {
+
+std::string trusted_except(const std::filesystem::path& directory, const std::string& excluded) {
+  std::string text;
+  for (const auto& ca : certificates_of(content_if_present(directory / "ca.pem")))
+    if (ca.pem != excluded) text += ca.pem;
+  return text;
+}
+
+}  // namespace
+
+std::string rotate_ca(const std::filesystem::path& directory, const std::string& step) {
+  const auto next_folder = directory / "next-ca";
+  const auto trusted_file = directory / "ca.pem";
+  const bool has_next = std::filesystem::exists(next_folder / "ca.key");
+  if (step == "trust") {
+    ensure_directory(next_folder, private_directory_mode);
+    const auto next = read_or_create_ca(next_folder);
+    write_file(trusted_file, trusted_except(directory, next.certificate) + next.certificate, public_mode);
+    return "give the new " + trusted_file.string() + " to all clients. The next step is --rotate-ca=switch";
+  }
+  if (step == "switch") {
+    if (!has_next) throw usage_error("--rotate-ca=switch: no new CA is waiting; begin with --rotate-ca=trust");
+    const auto next = read_ca(next_folder);
+    write_file(trusted_file, next.certificate + trusted_except(directory, next.certificate), public_mode);
+    write_file(directory / "ca.key", next.key, secret_mode);
+    std::filesystem::remove_all(next_folder);
+    return "give each application a new certificate of `troupe certs`. The next step is --rotate-ca=finish";
+  }
+  if (has_next) throw usage_error("--rotate-ca=finish: the new CA does not sign yet; first run --rotate-ca=switch");
+  const auto trusted = certificates_of(read_ca(directory).certificate);
+  if (trusted.size() == 1)
+    throw usage_error("--rotate-ca=finish: " + trusted_file.string() +
+                      " has only one CA, so no rotation is in progress");
+  write_file(trusted_file, trusted.front().pem, public_mode);
+  return "give the new " + trusted_file.string() +
+         " to all clients. Connections with old certificates stay open unless you deploy with --restart";
+}
+
+}  // namespace troupe::tools::setup

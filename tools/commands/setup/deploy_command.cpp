@@ -1,0 +1,218 @@
+/// `troupe deploy`: runs `troupe apply` through ssh, first as a check on all machines, and then on one machine at a time.
+
+#include <sys/wait.h>
+
+#include <CLI/CLI.hpp>
+#include <iostream>
+#include <memory>
+
+#include "base/child_process.hpp"
+#include "base/printable.hpp"
+#include "base/text.hpp"
+#include "cluster/status/commands.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/data/migration_consent.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/programs.hpp"
+#include "tools/commands/setup/revocation.hpp"
+#include "tools/deployment/deploy_plan.hpp"
+
+namespace troupe::tools::setup {
+
+namespace {
+
+using deployment::step_kind;
+
+struct deploy_options {
+  std::filesystem::path directory;
+  std::vector<std::string> skipped;
+  deployment::deploy_request request;
+  migration_consent consent;
+  bool overwrites = false;
+  int timeout_s = 300;
+};
+
+class deploy_run {
+ public:
+  deploy_run(const deploy_options& options, const init_plan& plan) : options_(options) {
+    for (const auto& host : options.skipped) {
+      if (std::ranges::count(plan.machines, lower_case(host), &machine::host) != 0) continue;
+      throw usage_error("--skip=" + host + ": the machines are " + joined(plan.machines, ", ", &machine::host));
+    }
+    for (const auto& one : plan.machines) {
+      if (std::ranges::count(options.skipped, one.host, lower_case) != 0) continue;
+      machines_.push_back({one.id, one.host, endpoint{one.host, plan.peer_port}.text()});
+      machines_.back().is_new_certificate_revoked = is_on_list(content_if_present(one.directory / "node.pem"));
+      archives_.push_back(output_of_program({"tar", "-chf", "-", "-C", one.directory.string(), "."}));
+    }
+    if (machines_.empty()) throw usage_error("deploy: --skip names all machines");
+  }
+
+  int run() {
+    const auto plan = check_machines();
+    for (const auto& one : machines_) print_findings(one);
+    const bool has_list = std::filesystem::exists(options_.directory / revocation_file);
+    for (const auto& host : options_.skipped)
+      std::cout << printable(host) << ": skipped"
+                << (has_list ? "; if the revocation list names its certificate, the other nodes lock it out\n" : "\n");
+    if (!plan.errors.empty()) {
+      std::cout << std::flush;
+      throw usage_error(joined(plan.errors, "\n") + "\nnothing was changed");
+    }
+    if (plan.steps.empty()) {
+      std::cout << "Nothing to do: the nodes have these files, and are in sync.\n";
+      return 0;
+    }
+    std::cout << "\nSteps:\n";
+    for (const auto& step : plan.steps) std::cout << "  " << step_text(step) << "\n";
+    for (const auto& risk : plan.risks) std::cout << "Warning: " << printable(risk) << "\n";
+    std::cout << std::endl;
+    if (!options_.consent.ask(plan.risks.empty() ? "Deploy?" : "Deploy despite the warning?")) return 0;
+    for (const auto& step : plan.steps) take_step(step);
+    // Only an ensemble that serves can tell which machines are not its members yet.
+    const bool was_new = std::ranges::all_of(machines_, [](const auto& one) { return one.report.is_new; });
+    if (!plan.knows_members && !was_new) require_all_members();
+    std::cout << "Deployed to " << joined(machines_, ", ", &deployment::checked_machine::host) << ".\n";
+    return std::cout.flush() ? 0 : 1;
+  }
+
+ private:
+  bool is_on_list(const std::string& certificate) const {
+    return is_revoked({options_.directory, content_if_present(options_.directory / "ca.pem"), {}}, certificate);
+  }
+
+  std::string apply_line() const {
+    return std::string("sudo troupe apply --from=-") + (options_.overwrites ? " --overwrite" : "");
+  }
+
+  deployment::deploy_plan check_machines() {
+    std::vector<std::string> failures;
+    for (std::size_t index = 0; index < machines_.size(); ++index) {
+      auto& one = machines_[index];
+      const auto result = run_program({"ssh", one.host, apply_line() + " --dry-run --json"}, archives_[index]);
+      if (const auto report = deployment::parse_report(result.output)) {
+        one.report = *report;
+        one.is_installed_certificate_revoked = is_on_list(report->certificate);
+        continue;
+      }
+      constexpr int ssh_error = 255;
+      const bool is_unreachable = WIFEXITED(result.status) && WEXITSTATUS(result.status) == ssh_error;
+      failures.push_back(one.host + (is_unreachable
+                                         ? ": ssh has failed. If the machine is dead, add --skip=" + one.host
+                                         : ": `sudo troupe apply` has failed. The machine needs sudo without a "
+                                           "password, and a package of Troupe that is newer than release 0.9"));
+    }
+    if (!failures.empty()) throw std::runtime_error(joined(failures, "\n") + "\nnothing was changed");
+    return deployment::plan_deploy(machines_, options_.request);
+  }
+
+  void require_all_members() {
+    for (const auto& step : check_machines().steps) {
+      if (step.kind != step_kind::add_member) continue;
+      throw std::runtime_error("the ensemble serves again, but " + machines_[step.machine].host +
+                               " is not a member yet; run this command again to add it");
+    }
+  }
+
+  static void print_findings(const deployment::checked_machine& one) {
+    const auto& report = one.report;
+    std::cout << one.host << " (node " << one.id << "):" << (report.differences.empty() ? " no differences\n" : "\n");
+    for (const auto& line : report.differences) std::cout << "  " << printable(line) << "\n";
+    for (const auto& line : report.warnings) std::cout << "  warning: " << printable(line) << "\n";
+  }
+
+  std::string step_text(const deployment::deploy_step& step) const {
+    const auto& one = machines_[step.machine];
+    const auto& keys = one.report.restart_keys;
+    switch (step.kind) {
+      case step_kind::install_certificate:
+        return one.host + ": replace the revoked certificate";
+      case step_kind::reload:
+        return one.host + ": install and reload";
+      case step_kind::restart:
+        return one.host + ": install and restart" + (keys.empty() ? "" : ", for " + printable(joined(keys, ", ")));
+      case step_kind::start:
+        return one.host + ": install and start";
+      case step_kind::add_member:
+        return one.host + ": add to the ensemble as node " + std::to_string(one.id);
+      case step_kind::await_sync:
+        break;
+    }
+    return one.host + ": wait until the node is in sync";
+  }
+
+  program_result run_step(const deployment::deploy_step& step) const {
+    const auto& one = machines_[step.machine];
+    const auto timeout = std::to_string(options_.timeout_s);
+    if (step.kind == step_kind::add_member) {
+      const auto line = "sudo troupe member add " + std::to_string(one.id) + " " +
+                        status::shell_word(one.peer_address) + " --config-file=/etc/troupe/node.conf --wait=" + timeout;
+      return run_program({"ssh", machines_[step.through].host, line});
+    }
+    auto line = apply_line() + " --timeout=" + timeout;
+    if (step.kind == step_kind::install_certificate) line += " --only-certificate";
+    if (step.kind == step_kind::restart)
+      line += step.is_forced ? " --restart=always --force-restart" : " --restart=always";
+    if (!step.asks_peers || step.kind == step_kind::await_sync) line += " --no-peers";
+    if (step.waits) line += " --wait";
+    return run_program({"ssh", one.host, line}, archives_[step.machine]);
+  }
+
+  void take_step(const deployment::deploy_step& step) const {
+    std::cout << step_text(step) << std::endl;
+    const auto result = run_step(step);
+    if (result.status == 0) return;
+    std::cout << printable_lines(result.output) << std::flush;
+    throw std::runtime_error("stopped at " + machines_[step.machine].host + " (" + exit_status_text(result.status) +
+                             "); the later steps were not taken. Correct the cause, and run this command again");
+  }
+
+  const deploy_options& options_;
+  std::vector<deployment::checked_machine> machines_;
+  std::vector<std::string> archives_;  ///< of each machine's files, so that it gets exactly what it has checked
+};
+
+int deploy_command(const deploy_options& options) {
+  const auto& directory = options.directory;
+  if (directory.empty() || !std::filesystem::exists(directory / members_file))
+    throw usage_error("--dir=" + directory.string() + " is not a directory of `troupe init`: it has no file `members`");
+  const directory_lock lock(directory);
+  const auto plan = plan_in_directory({.directory = directory});
+  if (!are_node_files_current(directory, plan))
+    throw usage_error(directory.string() + " has changed since the nodes' files were written; first run `troupe init " +
+                      "--dir=" + status::shell_word(directory.string()) + "`");
+  return deploy_run(options, plan).run();
+}
+
+}  // namespace
+
+}  // namespace troupe::tools::setup
+
+namespace troupe::tools {
+
+run_command add_deploy(CLI::App& app) {
+  auto options = std::make_shared<setup::deploy_options>();
+  auto* command = app.add_subcommand(
+      "deploy",
+      "Brings the files of `troupe init` to the machines, through ssh and sudo.\n"
+      "It checks all machines, shows what would change, asks, and then changes one machine at a time.");
+  command->add_option("--dir", options->directory, "the directory of `troupe init`")->type_name("DIR")->required();
+  auto* dry_run =
+      command->add_flag("--dry-run", options->consent.is_dry_run, "only checks, and prints what would change");
+  command->add_flag("--yes", options->consent.yes, "does not ask, even after a warning")->excludes(dry_run);
+  command->add_option("--skip", options->skipped, "leaves out this machine, such as a dead one; repeatable")
+      ->type_name("HOST")
+      ->allow_extra_args(false);
+  command->add_flag("--overwrite", options->overwrites,
+                    "also replaces edits by hand, and a deployment from another copy of the directory");
+  command->add_flag("--restart", options->request.restarts_all, "restarts every node, even if no setting needs that");
+  command->add_flag("--no-peers", options->request.skips_peers, "goes on even if peers would refuse the new files");
+  command->add_option("--timeout", options->timeout_s, "limit of each wait for a node (default: 300)")
+      ->type_name("SECONDS")
+      ->check(CLI::PositiveNumber.description(""));
+  return [options] { return setup::deploy_command(*options); };
+}
+
+}  // namespace troupe::tools

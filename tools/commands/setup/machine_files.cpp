@@ -1,0 +1,168 @@
+#include "tools/commands/setup/machine_files.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <nlohmann/json.hpp>
+
+#include "actors/config/configuration_source.hpp"
+#include "actors/config/key.hpp"
+#include "actors/config/service_paths.hpp"
+#include "base/clock.hpp"
+#include "base/plain_text.hpp"
+#include "base/secret_file.hpp"
+#include "base/text.hpp"
+#include "persistence/store/new_file.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/setup/certificates.hpp"
+#include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/init_plan.hpp"
+#include "tools/commands/setup/programs.hpp"
+
+namespace troupe::tools::setup {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(deployment_record, files, invocation, restart_keys, needs_reload)
+
+namespace {
+
+const std::string record_file = ".deployed";
+const std::filesystem::path former_files_folder = "/etc/troupe.former";
+
+std::map<std::string, deployment::setting> effective_settings(const node_config& config, const node_actor_config& caf) {
+  // The commands of a repository may contain tokens, and a digest lets its reader guess the password.
+  static const std::set<std::string> sensitive{"put", "get", "list", "remove", "super-digest"};
+  std::map<std::string, deployment::setting> settings;
+  for (const auto& row : keys::node_keys())
+    if (row.name != "backup") settings[row.name] = {row.print(config), row.is_hidden || sensitive.contains(row.name)};
+  for (const auto& row : keys::backup_keys())
+    settings["backup." + row.name] = {row.print(config.backup), row.is_hidden || sensitive.contains(row.name)};
+  for (const auto& [key, value] : caf_settings_of(caf)) settings[key] = {value, key.ends_with("passphrase")};
+  const auto member_text = [](const member_config& one) { return std::to_string(one.id) + "=" + one.address.text(); };
+  settings["members"].value = joined(config.members, ",", member_text);
+  return settings;
+}
+
+bool has_settings_of_package(const deployment::file_set& installed) {
+  node_actor_config caf;
+  const auto packaged = parse_configuration(
+      "[troupe]\ndata-dir = \"/var/lib/troupe\"\nclient-address = \"127.0.0.1\"\nclient-port = 2181\n", "the package",
+      service_paths::configuration_dir, caf);
+  const auto is_same = [](const auto& one, const auto& other) { return one.second.value == other.second.value; };
+  return std::ranges::equal(effective_settings(packaged.config, caf), installed.settings, is_same);
+}
+
+void copy_with_attributes(const std::filesystem::path& from, const std::filesystem::path& to) {
+  output_of_program({"cp", "-aT", from.string(), to.string()});
+  output_of_program({"sync", "-f", to.string()});
+}
+
+}  // namespace
+
+std::optional<deployment_record> read_record(const std::filesystem::path& folder) try {
+  if (!std::filesystem::exists(folder / record_file)) return std::nullopt;
+  return nlohmann::json::parse(read_secret_file(folder / record_file)).get<deployment_record>();
+} catch (const nlohmann::json::exception&) {
+  throw usage_error((folder / record_file).string() + " is corrupt; delete it, and check the differences yourself");
+}
+
+void write_record(const std::filesystem::path& folder, const deployment_record& record) {
+  write_file(folder / record_file, nlohmann::json(record).dump(2) + "\n", secret_mode);
+}
+
+std::vector<std::string> file_names_in(const std::filesystem::path& folder) {
+  std::vector<std::string> names;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
+    const auto name = entry.path().lexically_relative(folder).string();
+    if (entry.is_symlink() || !(entry.is_regular_file() || entry.is_directory()))
+      throw usage_error("'" + name + "' among the node's files is not a regular file; put a copy in its place");
+    if (entry.is_regular_file() && name != record_file) names.push_back(name);
+  }
+  return names;
+}
+
+configuration_result load_as_installed(const std::filesystem::path& folder, node_actor_config& caf) {
+  const auto bytes = read_configuration_file(folder / deployment::node_conf_file);
+  if (!bytes.error.empty()) return {{}, {bytes.error}};
+  return parse_configuration(plain_text(bytes.text), deployment::node_conf_file, service_paths::configuration_dir, caf);
+}
+
+deployment::file_set read_file_set(const std::filesystem::path& folder, const std::vector<std::string>& names) {
+  deployment::file_set found;
+  for (const auto& name : names)
+    if (std::filesystem::exists(folder / name)) found.files[name] = checksum_of(content_if_present(folder / name));
+  node_actor_config caf;
+  if (const auto loaded = load_as_installed(folder, caf); loaded.errors.empty())
+    found.settings = effective_settings(loaded.config, caf);
+  for (const auto& ca : certificates_of(content_if_present(folder / "ca.pem"))) found.cas.insert(ca.subject);
+  const auto own = certificates_of(content_if_present(folder / deployment::certificate_file));
+  found.certificate =
+      own.empty() ? "no certificate" : own.front().names + " until " + utc_text(own.front().expiry_ms).substr(0, 10);
+  found.history = read_history(folder);
+  return found;
+}
+
+deployment::configured_by origin_of_installed(const deployment::file_set& installed,
+                                              const deployment::file_set& wanted) {
+  const auto secret = installed.files.find("peer-secret");
+  const bool has_same_secret = secret != installed.files.end() && secret->second == wanted.files.at("peer-secret");
+  const auto text = content_if_present(service_paths::node_conf);
+  if (text.starts_with(node_conf_heading)) return deployment::configured_by::init;
+  if (text.empty() || has_settings_of_package(installed)) {
+    const bool is_migrated = std::filesystem::exists(service_paths::migration_record);
+    return is_migrated ? deployment::configured_by::other : deployment::configured_by::package;
+  }
+  return has_same_secret ? deployment::configured_by::init : deployment::configured_by::other;
+}
+
+scratch_folder::scratch_folder(std::filesystem::path path) : path_(std::move(path)) {
+  std::filesystem::remove_all(path_);
+  ensure_directory(path_, private_directory_mode);
+}
+
+scratch_folder::~scratch_folder() {
+  std::error_code ignored;
+  std::filesystem::remove_all(path_, ignored);
+}
+
+staged_folder::staged_folder(const std::filesystem::path& source, const std::vector<std::string>& names, gid_t group)
+    : installed_(std::filesystem::canonical(service_paths::configuration_dir)),
+      copy_(installed_.string() + ".staged"),
+      group_(group) {
+  output_of_program({"cp", "-aT", installed_.string(), path().string()});
+  for (const auto& name : names) put(source / name, path() / name);
+}
+
+void staged_folder::put(const std::filesystem::path& source, const std::filesystem::path& target) const {
+  ensure_directory(target.parent_path(), public_directory_mode);
+  const auto mode = (static_cast<mode_t>(std::filesystem::status(source).permissions()) & 0755) | S_IRGRP;
+  persistence::new_file fresh(target);
+  if (::fchown(fresh.descriptor(), 0, group_) != 0 || ::fchmod(fresh.descriptor(), mode) != 0)
+    persistence::fail_file(target, "set the owner and the mode", errno);
+  fresh.write(content_if_present(source));
+  fresh.finish();
+}
+
+std::filesystem::path staged_folder::install(const std::vector<std::string>& changed, const deployment_record& record) {
+  write_record(path(), record);
+  ensure_directory(former_files_folder, private_directory_mode);
+  auto former = former_files_folder / utc_text(system_clock_ms());
+  copy_with_attributes(installed_, former);
+  output_of_program({"sync", "-f", path().string()});
+  if (::renameat2(AT_FDCWD, path().c_str(), AT_FDCWD, installed_.c_str(), RENAME_EXCHANGE) == 0) {
+    persistence::sync_directory(installed_.parent_path());
+    return former;
+  }
+  if (errno != EINVAL && errno != EXDEV && errno != EBUSY) persistence::fail_file(installed_, "exchange", errno);
+  // A mount point cannot be exchanged, and neither can folders on NFS. The next run completes this loop after an interruption.
+  complain("warning: " + installed_.string() +
+           " cannot be exchanged in one step, so its files are replaced one by one");
+  for (const auto& name : changed) put(path() / name, installed_ / name);
+  write_record(installed_, record);
+  return former;
+}
+
+}  // namespace troupe::tools::setup

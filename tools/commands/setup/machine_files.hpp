@@ -1,0 +1,73 @@
+#pragma once
+/// Reads and replaces the files in /etc/troupe, for `troupe apply`. Only root can use it.
+
+#include <sys/types.h>
+
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "actors/config/configuration.hpp"
+#include "tools/deployment/apply_plan.hpp"
+
+namespace troupe::tools::setup {
+
+/// The content of /etc/troupe/.deployed.
+struct deployment_record {
+  deployment::checksums files{};
+  std::string invocation{};              ///< systemd's id of the run of the service to which the next two fields apply
+  std::set<std::string> restart_keys{};  ///< the settings that this run does not have yet
+  bool needs_reload = false;
+};
+
+std::optional<deployment_record> read_record(const std::filesystem::path& folder);
+void write_record(const std::filesystem::path& folder, const deployment_record&);
+
+/// The files below a folder, relative to it. Throws usage_error at anything but files and folders.
+std::vector<std::string> file_names_in(const std::filesystem::path& folder);
+
+/// Reads node.conf of this folder as if it were in /etc/troupe.
+configuration_result load_as_installed(const std::filesystem::path& folder, node_actor_config&);
+
+/// Of the named files, those that exist in the folder.
+deployment::file_set read_file_set(const std::filesystem::path& folder, const std::vector<std::string>& names);
+
+deployment::configured_by origin_of_installed(const deployment::file_set& installed,
+                                              const deployment::file_set& wanted);
+
+/// A folder that is emptied at the start and deleted at the end of this object's life.
+class scratch_folder {
+ public:
+  explicit scratch_folder(std::filesystem::path);
+  ~scratch_folder();
+  scratch_folder(const scratch_folder&) = delete;
+  scratch_folder& operator=(const scratch_folder&) = delete;
+
+  const std::filesystem::path& path() const { return path_; }
+
+ private:
+  std::filesystem::path path_;
+};
+
+/// A copy of /etc/troupe beside that folder, with the new files in it.
+class staged_folder {
+ public:
+  /// The files get the owner root and this group, which may read them.
+  staged_folder(const std::filesystem::path& source, const std::vector<std::string>& names, gid_t group);
+
+  const std::filesystem::path& path() const { return copy_.path(); }
+
+  /// Copies the installed files to a new folder, which it returns, and then exchanges both sets in one step.
+  std::filesystem::path install(const std::vector<std::string>& changed, const deployment_record&);
+
+ private:
+  void put(const std::filesystem::path& source, const std::filesystem::path& target) const;
+
+  std::filesystem::path installed_;
+  scratch_folder copy_;
+  gid_t group_;
+};
+
+}  // namespace troupe::tools::setup

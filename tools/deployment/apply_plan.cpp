@@ -1,0 +1,161 @@
+#include "tools/deployment/apply_plan.hpp"
+
+#include <algorithm>
+
+#include "base/text.hpp"
+
+namespace troupe::tools::deployment {
+
+namespace {
+
+template <class Value>
+Value value_or_empty(const std::map<std::string, Value>& values, const std::string& key) {
+  const auto found = values.find(key);
+  return found == values.end() ? Value{} : found->second;
+}
+
+/// The keys for which a node registers a hook with its reloader. An unknown key counts as needing a restart, which is always correct.
+bool is_applied_by_reload(const std::string& key, const setting& before, const setting& after) {
+  static const std::set<std::string> reloaded{"log-level",         "sasl-users",      "sasl-section",
+                                              "jaas-properties",   "sasl-super-user", "sasl-super-users",
+                                              "super-digest",      "x509-super-user", "limits",
+                                              "max-outstanding",   "slow-request",    "max-client-connections",
+                                              "members-from-file", "members",         "tls-crl"};
+  if (reloaded.contains(key)) return true;
+  const bool is_of_tls = key.starts_with("tls-") || key.starts_with("peer-tls-");
+  const bool names_file = key.ends_with("-certificate") || key.ends_with("-key") || key.ends_with("-ca");
+  // A reload exchanges the files of a port, but does not turn TLS on or off.
+  return is_of_tls && names_file && !before.value.empty() && !after.value.empty();
+}
+
+std::string shown_value(const setting& one) { return one.value.empty() ? "(not set)" : one.value; }
+
+void compare_settings(const machine_state& machine, const file_set& wanted, apply_plan& plan) {
+  const auto& installed = machine.installed.settings;
+  if (installed.empty()) {
+    plan.differences.push_back(node_conf_file + ": replaces a file that has errors");
+    plan.restart_keys.insert(node_conf_file);
+    return;
+  }
+  auto all = installed;
+  all.insert(wanted.settings.begin(), wanted.settings.end());
+  const auto lines_before = plan.differences.size();
+  for (const auto& [key, any] : all) {
+    const auto before = value_or_empty(installed, key);
+    const auto after = value_or_empty(wanted.settings, key);
+    if (before.value == after.value) continue;
+    const auto change = any.is_secret ? "another value (not shown)" : shown_value(before) + " -> " + shown_value(after);
+    plan.differences.push_back(joined(std::vector{node_conf_file, key, change}, ": "));
+    if (!is_applied_by_reload(key, before, after)) plan.restart_keys.insert(key);
+  }
+  if (plan.differences.size() == lines_before) plan.differences.push_back(node_conf_file + ": no setting changes");
+}
+
+void describe_change(const std::string& name, const machine_state& machine, const file_set& wanted, apply_plan& plan) {
+  const auto& installed = machine.installed;
+  auto& lines = plan.differences;
+  if (name == history_file) return;
+  if (!installed.files.contains(name) || (machine.origin == configured_by::package && !machine.is_running)) {
+    lines.push_back(name + ": new");
+  } else if (name == node_conf_file) {
+    if (!wanted.settings.empty()) compare_settings(machine, wanted, plan);
+  } else if (name == certificate_file) {
+    const auto before = installed.certificate == wanted.certificate ? "reissued for " : installed.certificate + " -> ";
+    lines.push_back(name + ": " + before + wanted.certificate);
+  } else if (name == "ca.pem" && installed.cas != wanted.cas) {
+    lines.push_back(name + ": " + joined(installed.cas, ", ") + " -> " + joined(wanted.cas, ", "));
+  } else {
+    lines.push_back(name + ": changed");
+  }
+}
+
+bool replaces(const machine_state& machine, const file_set& wanted, const std::string& name) {
+  const auto& installed = machine.installed.files;
+  return installed.contains(name) && wanted.files.contains(name) && installed.at(name) != wanted.files.at(name);
+}
+
+/// Why these files do not belong on this machine at all. No option overrides that. Empty if they belong there.
+std::string wrong_machine(const machine_state& machine, const file_set& wanted) {
+  if (machine.uses_other_configuration)
+    return "the service does not read /etc/troupe/node.conf, so this machine was not set up by `troupe init`. If its "
+           "node is no longer needed, remove TROUPE_OPTIONS from /etc/default/troupe";
+  if (machine.origin == configured_by::other && (machine.has_data || machine.is_running))
+    return "this machine has a node that `troupe init` did not create, and these files would lock out its clients. "
+           "Secure that ensemble by editing its node.conf (`man troupe-node.conf`). If the node is no longer needed, "
+           "purge the package, which deletes its data; then delete /etc/troupe, and install the package again";
+  if (machine.origin == configured_by::package && machine.is_running)
+    return "a standalone node runs here with the package's configuration. If no application uses it, run `sudo "
+           "systemctl stop troupe` on this machine";
+  for (const std::string name : {"peer-secret", "backup.key"}) {
+    if (!replaces(machine, wanted, name)) continue;
+    return "/etc/troupe/" + name +
+           " is another secret, so this machine belongs to another ensemble. Use the --dir from which it was set up. "
+           "If you have replaced the secret on the nodes, copy it into the directory, and run `troupe init`";
+  }
+  const auto id = value_or_empty(machine.installed.settings, "id").value;
+  const auto new_id = value_or_empty(wanted.settings, "id").value;
+  if (machine.origin != configured_by::init || id.empty() || new_id.empty() || id == new_id) return {};
+  return "this machine is node " + id + ", but these files are for node " + new_id +
+         ". If the file `members` lists the machine under two names, delete the second line, and add that name to the "
+         "first line. To reuse the machine as a new node, purge the package, which deletes its data; then delete "
+         "/etc/troupe, and install the package again";
+}
+
+/// What the new files would undo, although their directory does not know of it.
+std::vector<std::string> unknown_changes(const machine_state& machine, const file_set& wanted, bool spares_node_conf) {
+  std::vector<std::string> found;
+  const auto& history = machine.installed.history;
+  if (std::ranges::mismatch(history, wanted.history).in1 != history.end())
+    found.emplace_back(
+        "this machine has a newer deployment from another copy of the directory. Use that copy; if it is lost, add "
+        "--overwrite");
+  if (!machine.record) {
+    const bool drops_ca = !std::ranges::includes(wanted.cas, machine.installed.cas);
+    if (machine.origin == configured_by::init && history.empty() && drops_ca)
+      found.emplace_back(
+          "/etc/troupe/ca.pem has a CA that the directory does not know, so the directory may be older than a "
+          "rotation. Use the current directory, or add --overwrite");
+    return found;
+  }
+  for (const auto& [name, checksum] : machine.installed.files) {
+    if (name == history_file || !replaces(machine, wanted, name)) continue;
+    if (value_or_empty(*machine.record, name) == checksum || (spares_node_conf && name == node_conf_file)) continue;
+    found.push_back("/etc/troupe/" + name +
+                    " was edited on this machine. To keep the edit, make it in the directory too. Then add "
+                    "--overwrite, which replaces the file and keeps a copy");
+  }
+  return found;
+}
+
+}  // namespace
+
+apply_plan plan_apply(const machine_state& machine, const file_set& wanted, const apply_consent& consent) {
+  apply_plan plan;
+  plan.restart_keys = machine.pending_keys;
+  for (const auto& [name, checksum] : wanted.files) {
+    if (value_or_empty(machine.installed.files, name) == checksum) continue;
+    plan.changed_files.push_back(name);
+    describe_change(name, machine, wanted, plan);
+  }
+  if (!machine.is_running) plan.restart_keys.clear();
+  if (const auto why = wrong_machine(machine, wanted); !why.empty()) {
+    plan.refusals.push_back(why);
+    return plan;
+  }
+  if (!consent.overwrites) plan.refusals = unknown_changes(machine, wanted, consent.replaces_node_conf);
+  if (!replaces(machine, wanted, node_conf_file) || machine.origin == configured_by::package) return plan;
+  if (!machine.record) {
+    plan.warnings.emplace_back(
+        "this machine has no record of its last deployment, so the differences may include edits by hand");
+  } else if (plan.refusals.empty() &&
+             value_or_empty(*machine.record, node_conf_file) != machine.installed.files.at(node_conf_file)) {
+    plan.warnings.emplace_back("/etc/troupe/node.conf was edited on this machine, and the new file replaces that edit");
+  }
+  return plan;
+}
+
+bool is_new_refusal(const machine_state& machine, int peer, const std::set<int>& accepting_now) {
+  return machine.origin != configured_by::init || accepting_now.contains(peer);
+}
+
+}  // namespace troupe::tools::deployment

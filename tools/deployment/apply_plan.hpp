@@ -1,0 +1,64 @@
+#pragma once
+/// Decides whether a machine may get a new set of files, and what they change.
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::tools::deployment {
+
+inline const std::string node_conf_file = "node.conf";
+inline const std::string certificate_file = "node.pem";
+inline const std::string history_file = ".history";
+
+/// Checksums by file name.
+using checksums = std::map<std::string, std::string>;
+
+struct setting {
+  std::string value;
+  bool is_secret = false;
+};
+
+/// The files in /etc/troupe, or those that are to replace them.
+struct file_set {
+  checksums files{};
+  std::map<std::string, setting> settings{};  ///< the effective values of node.conf; empty if it has errors
+  std::set<std::string> cas{};                ///< the subjects in ca.pem
+  std::string certificate{};                  ///< the names and the expiry date in node.pem
+  std::vector<std::string> history{};         ///< the states of the directory of `troupe init`, the oldest first
+};
+
+/// Who has written the node.conf of a machine.
+enum class configured_by { package, init, other };
+
+struct machine_state {
+  file_set installed{};
+  std::optional<checksums> record{};  ///< of the files as `troupe apply` last installed them
+  configured_by origin = configured_by::package;
+  bool uses_other_configuration = false;  ///< the service does not read node.conf
+  bool has_data = false;
+  bool is_running = false;
+  std::set<std::string> pending_keys{};  ///< installed earlier, but the node has not restarted since
+};
+
+struct apply_consent {
+  bool overwrites = false;          ///< edits by hand, and deployments from another copy of the directory
+  bool replaces_node_conf = false;  ///< only an edit of node.conf
+};
+
+struct apply_plan {
+  std::vector<std::string> changed_files{};
+  std::vector<std::string> differences{};  ///< lines for the operator, without any secret
+  std::vector<std::string> refusals{};     ///< each names its remedy
+  std::vector<std::string> warnings{};
+  std::set<std::string> restart_keys{};  ///< the settings that the running node gets only by a restart
+};
+
+apply_plan plan_apply(const machine_state&, const file_set& wanted, const apply_consent&);
+
+/// Whether the refusal of the new files by a peer stops their installation. `accepting_now`: the peers that accept the installed files.
+bool is_new_refusal(const machine_state&, int peer, const std::set<int>& accepting_now);
+
+}  // namespace troupe::tools::deployment

@@ -1,0 +1,25 @@
+#include "tools/deployment/machine_report.hpp"
+
+#include <nlohmann/json.hpp>
+#include <sstream>
+
+namespace troupe::tools::deployment {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(machine_report, differences, errors, peer_refusals, warnings,
+                                                restart_keys, has_work, is_new, is_running, certificate, has_quorum,
+                                                is_in_sync, is_leader, stop_obstacle, voters_in_sync, members)
+
+std::string report_json(const machine_report& report) {
+  return nlohmann::json(report).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
+}
+
+std::optional<machine_report> parse_report(const std::string& output) {
+  std::istringstream lines(output);
+  for (std::string line; std::getline(lines, line);) {
+    const auto parsed = nlohmann::json::parse(line, nullptr, false);
+    if (parsed.is_object() && parsed.contains("has_work")) return parsed.get<machine_report>();
+  }
+  return std::nullopt;
+}
+
+}  // namespace troupe::tools::deployment

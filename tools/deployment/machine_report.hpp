@@ -1,0 +1,38 @@
+#pragma once
+/// What `troupe apply` has found on one machine.
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::tools::deployment {
+
+struct machine_report {
+  std::vector<std::string> differences{};
+  std::vector<std::string> errors{};                   ///< in the node's own files, or what they would undo
+  std::map<std::string, std::string> peer_refusals{};  ///< by id, of the peers that accept only the installed files
+  std::vector<std::string> warnings{};
+  std::set<std::string> restart_keys{};
+  bool has_work = false;  ///< a file changes, or an earlier run was interrupted before the reload
+  bool is_new = false;    ///< no files of `troupe init` are installed yet
+  bool is_running = false;
+  std::string certificate{};  ///< the installed one in PEM, without its key
+
+  // The ensemble as the running node sees it.
+  bool has_quorum = false;
+  bool is_in_sync = false;
+  bool is_leader = false;
+  std::string stop_obstacle{};  ///< empty if the node is safe to stop
+  std::set<int> voters_in_sync{};
+  std::map<std::string, std::string> members{};  ///< peer addresses by id
+};
+
+/// One line.
+std::string report_json(const machine_report&);
+
+/// Finds the report among other lines, such as the greeting of a login shell.
+std::optional<machine_report> parse_report(const std::string& output);
+
+}  // namespace troupe::tools::deployment
