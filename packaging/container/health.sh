@@ -4,8 +4,9 @@
 
 # Every engine mounts this folder, also beside a read-only root.
 awaited_names=/dev/shm/troupe-awaited-names.$HOSTNAME
+own_id_file=/dev/shm/troupe-id.$HOSTNAME
 
-# Sets host, port and tls_port, and node_options to the options that configure the node.
+# Sets host, port, tls_port and own_id, and node_options to the options that configure the node.
 read_client_address() {
   local config=
   locate_files
@@ -26,6 +27,7 @@ read_client_address() {
   port=$(sed -n 's/^client-port = //p' <<< "$config")
   port=${port:-2181}
   tls_port=$(sed -n 's/^secure-client-port = //p' <<< "$config")
+  own_id=$(cat "$own_id_file" 2> /dev/null || sed -n 's/^id = //p' <<< "$config")
   case $host in
     "" | 0.0.0.0 | ::) host=127.0.0.1 ;;
   esac
@@ -36,10 +38,27 @@ ask_srvr() {
   (exec 3<> "/dev/tcp/$1/$2" && printf srvr >&3 && cat <&3)
 }
 
-# Succeeds while the node serves. A node that has only a TLS port is asked with its own certificate.
+# $1 is the node's configuration. The health check cannot find the id in a file if an argument of the container sets it.
+write_own_id() {
+  sed -n 's/^id = //p' <<< "$1" 2> /dev/null > "$own_id_file" || true
+}
+
+# Asks the node with its own certificate. The exit code of `troupe status` is about the quorum, which may serve without this node.
+print_mode_from_status() {
+  local status entry="\\{\"id\":$own_id,\"member\":[^{]*\"role\":\"([a-z-]+)\""
+  status=$(troupe status --json "${node_options[@]}") || true
+  [[ $status =~ $entry ]] || return 1
+  case ${BASH_REMATCH[1]} in
+    leader | follower | observer | standalone | read-only) echo "Mode: ${BASH_REMATCH[1]}" ;;
+    mirror) echo "Mode: follower" ;;
+    *) warn "node $own_id does not serve clients: run 'troupe status' for the cause" && return 1 ;;
+  esac
+}
+
+# Succeeds while the node serves.
 print_mode() {
   if [ "$port" = 0 ]; then
-    troupe status "${node_options[@]}"
+    print_mode_from_status
   else
     ask_srvr "$host" "$port" | grep ^Mode:
   fi
@@ -47,6 +66,8 @@ print_mode() {
 
 print_status() {
   read_client_address
+  # Scripts may read this report, which `zkServer.sh status` has always printed for a node with only a TLS port.
+  [[ $port != 0 || $program != zkServer.sh ]] || troupe status "${node_options[@]}" || true
   print_mode || return 1
   [ -e "$open_root_mark" ] || return 0
   warn "the root znode is not restricted to ZOO_SERVER_USERS yet"

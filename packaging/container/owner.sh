@@ -11,22 +11,32 @@ must_switch_user() {
 
 # Sets owned_dirs to the directories that the node or a migration writes. The data directory comes first.
 locate_owned_dirs() {
-  local data_dir zoo_cfg log_dir=
+  local data_dir zoo_cfg
   owned_dirs=("$own_volume")
   ! has_mounted_node_conf || return 0
   locate_files
-  if [ "$zoo_cfg" = "$conf_dir/zoo.cfg" ]; then
-    data_dir=$(print_zoo_cfg_value dataDir)
-    data_dir=${data_dir:-$official_data}
-    log_dir=$(print_zoo_cfg_value dataLogDir)
+  owned_dirs=("$data_dir" "$(print_log_dir)" "$own_volume")
+}
+
+# Prints the directory of the backup repository. The entry point's arguments follow.
+print_repository() {
+  local text option='--repository[=[:space:]](/[^[:space:]]*)'
+  local key='backup[[:space:]]*=[[:space:]]*\{([^}]*[,[:space:]])?to[[:space:]]*=[[:space:]]*"([^"]*)"'
+  text="$* ${ZOO_CFG_EXTRA:-} $(grep -sv '^[[:space:]]*[;#]' /etc/troupe/node.conf || true)"
+  if [[ $* =~ $option ]]; then
+    echo "${BASH_REMATCH[1]}"
+  elif [[ $text =~ $key ]]; then
+    echo "${BASH_REMATCH[2]}"
+  else
+    echo /backups
   fi
-  owned_dirs=("$data_dir" "${log_dir:-$(print_log_dir)}" "$own_volume")
 }
 
 # Prints the node's user as UID:GID. That is the owner of existing data, so that the image which wrote the data can still run on it.
+# Without data it is the owner of the backups, because no other user can read them. The entry point's arguments follow.
 print_owner() {
   local data owner
-  for data in "${owned_dirs[0]}"/{troupe,identity} "$own_volume/identity" "${owned_dirs[0]}/version-2"; do
+  for data in "${owned_dirs[0]}"/{troupe,identity} "$own_volume/identity" "${owned_dirs[0]}/version-2" "$(print_repository "$@")"/repository.id; do
     owner=$(stat -c %u:%g "$data" 2> /dev/null) || continue
     [[ $owner = 0:* ]] || { echo "$owner" && return; }
   done
@@ -60,7 +70,7 @@ switch_user() {
   local occasion=$1 owned_dirs owner as_owner
   shift
   locate_owned_dirs
-  owner=$(print_owner)
+  owner=$(print_owner "$@")
   as_owner=(setpriv --reuid="${owner%:*}" --regid="${owner#*:}" --clear-groups)
   "${as_owner[@]}" true ||
     fail "cannot change from root to user ${owner%:*}: keep the capabilities CHOWN, DAC_OVERRIDE, SETGID and SETUID, or use the image whose tag does not end in -root"

@@ -378,12 +378,23 @@ configures_admin_port() {
   [[ $1 =~ zookeeper\.admin\.(enableServer|server)|http-(port|address) ]]
 }
 
-# Sets settings, server_lines, extra_lines and listed_servers. The node's arguments follow.
+# Sets extra_lines and backup from ZOO_CFG_EXTRA, which holds lines of zoo.cfg that are separated by blanks or line ends.
+# Troupe's key `backup` is not a key of zoo.cfg, and its value may contain blanks.
+take_extra_lines() {
+  local text=${ZOO_CFG_EXTRA:-} key='(^|[[:space:]])backup[[:space:]]*=[[:space:]]*' value='(\{("([^"\]|\\.)*"|[^"}])*\})'
+  while [[ $text =~ $key$value ]]; do
+    backup=${BASH_REMATCH[2]}
+    text=${text/"${BASH_REMATCH[0]}"/ }
+  done
+  [[ ! $text =~ $key ]] || warn 'backup in ZOO_CFG_EXTRA is ignored, because its value is not in braces: write backup={to="/backups"}'
+  read -r -d '' -a extra_lines <<< "$text" || true
+}
+
+# Sets settings, server_lines, extra_lines, backup and listed_servers. The node's arguments follow.
 take_variables() {
   declare -gA settings=([dataDir]=$data_dir)
   server_lines=() listed_servers=0
-  # The variable holds lines of zoo.cfg, separated by blanks or line ends.
-  read -r -d '' -a extra_lines <<< "${ZOO_CFG_EXTRA:-}" || true
+  take_extra_lines
   used+=(ZOO_SERVERS ZOO_CFG_EXTRA ZOO_DATA_LOG_DIR)
   take_zoo_settings
   take_anonymous_login

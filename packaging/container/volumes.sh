@@ -131,6 +131,20 @@ report_unused_volumes() {
   done
 }
 
+# The node also reports a file that it cannot read, but it does not know the remedy for a container.
+report_unreadable_configuration() {
+  local file conf=/etc/troupe/node.conf unreadable=()
+  if [ -r $conf ]; then
+    for file in "${conf%/*}"/*; do
+      [[ ! -f $file || -r $file ]] || ! grep -qF -e "\"${file##*/}\"" -e "\"$file\"" $conf || unreadable+=("$file")
+    done
+  elif [[ -e $conf || (-d ${conf%/*} && ! -x ${conf%/*}) ]]; then
+    unreadable=("$conf")
+  fi
+  [ ${#unreadable[@]} = 0 ] ||
+    warn "user $EUID cannot read ${unreadable[*]}: on the host, make user $EUID the owner of the mounted folder and its files, or mount a copy that this user owns (see \"Secured ensemble\" in containers.md)"
+}
+
 # $1 is the file that configures the node.
 report_unused_configuration() {
   local point file

@@ -10,6 +10,7 @@ import engine
 import harness
 import public_services
 import runbook
+import zookeeper_files
 from artifacts import run
 from engine import attempt, docker
 
@@ -211,6 +212,75 @@ class Image(engine.DockerTest):
             "ZOOKEEPER_SECURE_CLIENT_PORT": 2182, "ZOOKEEPER_SSL_KEYSTORE_LOCATION": "/certs/zoo1.p12",
             "ZOOKEEPER_SSL_KEYSTORE_PASSWORD": public_services.PASSWORD, "ZOOKEEPER_SSL_TRUSTSTORE_LOCATION": "/certs/ca.pem"}})
         self.wait_until_healthy("zoo1")
+
+    def wait_for_backup(self, service):
+        harness.wait_until(lambda: "restore test passed" in attempt("exec", self.container(service), "troupe", "status")[1], "a backup exists")
+
+    def test_servers_with_a_mounted_zoo_cfg_take_zookeepers_data_from_its_data_dir(self):
+        common = "dataDir=/srv/zoo\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"
+        (self.dir / "single.cfg").write_text(common)
+        (self.dir / "member.cfg").write_text(common + "".join(f"server.{n}=zoo{n}:2888:3888\n" for n in (1, 2, 3)))
+        files = {"single": "single.cfg", **{f"zoo{n}": "member.cfg" for n in (1, 2, 3)}}
+        for n, name in enumerate(files):
+            zookeeper_files.write_server(self.dir / name, min(n, 1), [b"/a"])
+            if n:
+                (self.dir / name / "myid").write_text(f"{n}\n")
+        self.start(**{name: {"image": "troupe:root", "volumes": [f"./{name}:/srv/zoo", f"./{file}:/conf/zoo.cfg:ro"]} for name, file in files.items()})
+        for name in files:
+            harness.wait_until(lambda: attempt("exec", self.container(name), "zkServer.sh", "status")[0] == 0, f"{name} serves")
+            self.inside(name, "troupe", "cli", "stat /a")
+
+    def test_the_root_variant_restores_the_backups_of_another_user_after_the_loss_of_its_volume(self):
+        service = {"environment": {"ZOO_CFG_EXTRA": 'backup = {to = "/backups"}'}, "volumes": ["data:/bitnami/zookeeper", "backups:/backups"]}
+        self.start(zoo={**service, "user": "1001"})
+        self.wait_until_healthy("zoo")
+        self.inside("zoo", "troupe", "cli", "create /a kept")
+        self.start(zoo={**service, "image": "troupe:root"})
+        self.wait_for_backup("zoo")
+        self.inside("zoo", "troupe", "backup", "now", "--zoo-cfg=/bitnami/zookeeper/data/troupe-zoo.cfg")
+        self.compose("down")
+        docker("volume", "rm", "project_data")
+        self.compose("up", "-d")
+        self.wait_until_healthy("zoo")
+        self.assertEqual(self.user_of_node("zoo"), "1001:0")
+        self.inside("zoo", "troupe", "restore", "--zoo-cfg=/bitnami/zookeeper/data/troupe-zoo.cfg", "--replace", "--yes")
+        self.wait_until_healthy("zoo")
+        self.assertEqual(self.inside("zoo", "troupe", "cli", "get /a"), "kept")
+
+    def test_the_manuals_resync_works_on_a_node_that_variables_configure(self):
+        self.start(**{f"zoo{n}": {"environment": {"ZOO_MY_ID": n, "ZOO_SERVERS": SERVER_LINES}, "volumes": [f"zoo{n}:/data"]} for n in (1, 2, 3)})
+        harness.wait_until(lambda: attempt("exec", self.container("zoo1"), "troupe", "cli", "create /a kept")[0] == 0, "zoo1 serves")
+        script = runbook.Runbook("disaster.md", "In containers", None, {}).block("sh")
+        self.assertRaisesRegex(AssertionError, "No such file", self.shell, script)
+        self.assertTrue(engine.inspect(self.container("zoo1"))["State"]["Running"])
+        self.shell(script.replace("/var/lib/troupe", "/data/troupe"))
+        harness.wait_until((self.volume_path("zoo1") / "troupe/damaged").exists, "the node has set its data aside")
+        self.wait_until_healthy("zoo1")
+        self.assertEqual(self.inside("zoo1", "troupe", "cli", "get /a"), "kept")
+
+    def test_the_manuals_secured_ensemble_serves_and_a_node_without_its_peers_is_unhealthy(self):
+        os.chown(self.dir, 1234, 1234)
+        manual = runbook.Runbook("containers.md", "Secured ensemble", None, {"sudo ": "", "$(id -u):$(id -g)": "1234:1234"})
+        (self.dir / "compose.yaml").write_text(manual.block("yaml"))
+        script = manual.block("sh")
+        self.assertIn("3 of 3 voters", self.shell(script))
+        self.wait_for_backup("zoo1")
+        output = attempt("run", "--rm", f"--volume={self.dir}/prod/nodes/zoo1:/etc/troupe:ro", "troupe")[1]
+        self.assertRegex(output, "user 10001 cannot read .*/etc/troupe/node.pem.*make user 10001 the owner")
+
+        certificate = (self.dir / "conf/zoo3/node.pem").read_text()
+        self.shell(script.split("docker compose up")[0])
+        self.assertNotEqual((self.dir / "conf/zoo3/node.pem").read_text(), certificate)
+        self.compose("restart", "zoo3")
+        harness.wait_until(lambda: attempt("exec", self.container("zoo3"), "zkServer.sh", "status")[0] == 0, "zoo3 serves")
+        self.wait_until_healthy("zoo3")
+
+        process = engine.inspect(self.container("zoo3"))["State"]["Pid"]
+        for chain in "INPUT", "OUTPUT":
+            run("nsenter", f"--target={process}", "--net", "iptables", "-A", chain, "-p", "tcp", "--dport=2681", "-j", "REJECT", "--reject-with=tcp-reset")
+        harness.wait_until(lambda: not self.passes_health_check("zoo3"), "the node without its peers is unhealthy")
+        self.wait_until_healthy("zoo1", "zoo2")
+        self.assertFalse(self.passes_health_check("zoo3"))
 
     def test_services_of_public_compose_files_serve_and_pass_their_own_health_checks(self):
         public_services.write_certs(self.dir / "certs")

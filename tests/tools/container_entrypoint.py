@@ -493,5 +493,78 @@ class EntryPoint(ZooCfgTest):
             self.assertIn("ZooKeeper has run since", node.log.read_text())
             shutil.rmtree(self.dir / data)
 
+    def mount_zoo_cfg(self, port, lines):
+        self.mount("srv", "conf")
+        self.write(f"\ufeffdataDir={self.dir}/srv/data\r\nclientPort={port}\r\nclientPortAddress=127.0.0.1\r\nadmin.enableServer=false\r\n{lines}",
+                   "conf/zoo.cfg")
+
+    def test_a_single_server_with_a_mounted_zoo_cfg_imports_from_the_directories_of_that_file(self):
+        port = harness.free_ports(1)
+        self.mount_zoo_cfg(port, f"dataLogDir = {self.dir}/srv/log\r\n")
+        zookeeper_files.write_server(self.dir / "srv/data", 0, [b"/a"])
+        node = self.launch([self.entrypoint], self.environment())
+        self.assertEqual(node.wait(harness.PATIENCE_S), 2)
+        self.assertIn(f"its transaction log is not in {self.dir}/srv/log", node.log.read_text())
+        (self.dir / "srv/log/version-2").mkdir(parents=True)
+        (self.dir / "srv/data/version-2/log.1").rename(self.dir / "srv/log/version-2/log.1")
+        self.wait_until_serving(self.launch([self.entrypoint], self.environment()), port)
+        self.assertTrue(self.client(port).exists("/a"))
+
+    def test_a_member_migrates_from_the_data_dir_of_its_mounted_zoo_cfg(self):
+        port = harness.free_ports(2)
+        self.mount_zoo_cfg(port, "initLimit=5\nsyncLimit=2\n" + "".join(f"server.{i + 1}=127.0.0.1:{port + 500 + i}:{port + 1000 + i}\n" for i in (0, 1)))
+        zookeeper_files.write_server(self.dir / "srv/data", 1, [b"/a"])
+        self.write("1\n", "srv/data/myid")
+        node = self.launch([self.entrypoint], self.environment())
+        harness.wait_until(lambda: harness.four_letter_word(("127.0.0.1", port), "srvr"), "the node answers")
+        self.assertTrue((self.dir / "srv/data/version-2").is_file(), node.log.read_text())
+
+    def test_the_variable_writes_no_myid_into_another_data_dir_of_a_mounted_zoo_cfg(self):
+        self.mount_zoo_cfg(2182, "")
+        self.touch("srv/data/troupe/identity")
+        self.assertIn("id = 1", self.printed({"ZOO_MY_ID": "3"}))
+
+    def test_zoo_cfg_extra_turns_on_backups(self):
+        def backup_of(lines):
+            return "".join(line for line in lines if line.startswith("backup"))
+
+        for text in 'backup={to="/b"}', 'backup = {to = "/b", keep = 3}':
+            variables = {"ZOO_CFG_EXTRA": f"snapCount=7 {text}\nenforceQuota=true"}
+            lines = self.printed(variables)
+            self.assertIn('"/b"', backup_of(lines))
+            self.assertLessEqual({"snapshot-distance = 7", "enforce-quota = true"}, set(lines))
+        self.assertIn('"/other"', backup_of(self.printed(variables, '--set=backup={to="/other"}')))
+        self.assertIn('"/a} b"', backup_of(self.printed({"ZOO_CFG_EXTRA": 'backup={to="/a} b"}'})))
+        self.assertIn("its value is not in braces", self.dry_run(ZOO_CFG_EXTRA="backup=/b")[2])
+
+    def test_the_health_check_of_a_node_with_only_a_tls_port_fails_while_only_the_others_serve(self):
+        port = harness.free_ports(1)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/etc/troupe", "127.0.0.1", "127.0.0.2", "127.0.0.3")[0], 0)
+        members = ", ".join(f'{{id = {node}, address = "127.0.0.{node}:{port + 500}"}}' for node in (1, 2, 3))
+
+        def configure(node, name, more=""):
+            return self.write(f'[troupe]\nid = {node}\ndata-dir = "{self.dir / OWN}/{node}"\nballast = false\nhttp-port = 0\nclient-port = 0\n'
+                              f'secure-client-port = {port}\nclient-address = "127.0.0.{node}"\ntls-certificate = "127.0.0.{node}.pem"\n'
+                              f'tls-ca = "ca.pem"\nmembers = [{members}]\n{more}', f"etc/troupe/{name}")
+
+        def is_healthy():
+            return subprocess.run([self.entrypoint, "--health"], env=self.environment(), capture_output=True).returncode == 0
+
+        self.mount("etc/troupe")
+        for node in 1, 2:
+            self.launch([harness.EXECUTABLE, "node", "--new", f"--config-file={configure(node, f'{node}.conf')}"])
+        configure(3, "node.conf")
+        own = self.launch([self.entrypoint], self.environment())
+        harness.wait_until(is_healthy, "the node is healthy")
+        own.terminate()
+        own.wait()
+        # The other nodes refuse a peer with another secret.
+        self.write("x" * 40, "etc/troupe/secret").chmod(0o600)
+        file = configure(3, "node.conf", 'peer-secret = "secret"\n')
+        own = self.launch([self.entrypoint], self.environment())
+        harness.wait_until(lambda: "listening for TLS clients" in own.log.read_text(), "the node listens")
+        harness.wait_until(lambda: harness.run("status", f"--config-file={file}")[0] == 0, "the others have a quorum")
+        self.assertFalse(is_healthy())
+
 
 harness.main()
