@@ -232,7 +232,8 @@ class Image(engine.DockerTest):
 
     def test_the_root_variant_restores_the_backups_of_another_user_after_the_loss_of_its_volume(self):
         service = {"environment": {"ZOO_CFG_EXTRA": 'backup = {to = "/backups"}'}, "volumes": ["data:/bitnami/zookeeper", "backups:/backups"]}
-        self.start(zoo={**service, "user": "1001"})
+        # This container stands for Bitnami's, which takes no backups.
+        self.start(zoo={**service, "user": "1001", "environment": {}})
         self.wait_until_healthy("zoo")
         self.inside("zoo", "troupe", "cli", "create /a kept")
         self.start(zoo={**service, "image": "troupe:root"})
