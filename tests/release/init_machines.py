@@ -42,10 +42,10 @@ chown -R ops: ~ops
 """
 # The page tells the reader to wait before these commands, or to repeat them. They change nothing.
 REPEATED = re.compile(r"(sudo )?troupe status |promtool query |openssl s_client ")
-# What differs between two runs: times, zxids, names of backups, key ids, measurements, the leader, and the lock's znodes and session.
+# What differs between two runs: times, zxids, names of backups, key ids, measurements, and the leader.
 # A new release also changes the version and the number of alert rules.
 VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|(?<=notAfter=).*(?= GMT)|(?<=@\[)[\d.]+|0x[0-9a-f]+|\b[0-9a-f]{8}(-[0-9a-f]{16})?\b"
-                     r"|[\d.]+ (ms|s|min|bytes|MiB|GiB)\b|(?<=healthy: node )\d|\d+ sessions?|\d+(?= znodes)|(?<= )\d+\.\d+\.\d+(?= )|\d+(?= rules found)")
+                     r"|[\d.]+ (ms|s|min|bytes|MiB|GiB)\b|(?<=healthy: node )\d|(?<= )\d+\.\d+\.\d+(?= )|\d+(?= rules found)")
 
 PRINTED_LINES = "troupe init --dir=%s | grep '^  ssh ' | bash"
 DEPLOY = "troupe init --dir=prod > /dev/null && troupe deploy --dir=prod --yes"
@@ -64,6 +64,12 @@ def steps_of_page():
             steps = [Step(re.split(", | and ", hosts[1]), command, shown) for command, shown in blocks_of(block)]
             sections.setdefault(heading, []).extend(steps)
     return sections
+
+
+def with_lock(line):
+    """The page does not count the test's lock, which has two znodes and a session. A restore drops the session and its znode."""
+    line = re.sub(r"(\d+) znodes, 0 sessions", lambda found: f"{int(found[1]) + 2} znodes, 1 session", line)
+    return re.sub(r"\d+(?= znodes as of)", lambda found: str(int(found[0]) + 1), line)
 
 
 def is_shown(output, shown):
@@ -97,6 +103,8 @@ class WalkThrough(MachinesTest):
         self.check_edits_by_hand_and_pending_restarts()
         self.check_machines_without_a_record()
         self.apply_as_ansible_would()
+        self.kill_apply_halfway()
+        self.check_that_scripts_of_release_0_9_work()
 
         self.follow("Lock the root znode")
         self.assertIn("Insufficient permission", self.cli("app", "create /zookeeper/quota/other", succeeds=False))
@@ -179,7 +187,7 @@ class WalkThrough(MachinesTest):
                                      answer="y" if "troupe deploy" in step.command else None)
 
         def is_expected(done):
-            return (done.returncode == 0) == succeeds and is_shown(done.stdout, step.shown)
+            return (done.returncode == 0) == succeeds and is_shown(done.stdout, map(with_lock, step.shown))
 
         def describe(done):
             return f"exit code {done.returncode}\n{done.stdout}"
@@ -341,6 +349,7 @@ class WalkThrough(MachinesTest):
         self.assertEqual([now == before for now, before in zip(self.main_pids(), pids)], [False, False, True])
         self.sh(3, "systemctl start ssh && systemctl stop troupe")
         self.assertIn("interrupts the service", self.on("admin", "troupe deploy --dir=prod --dry-run --restart --skip=zoo3"))
+        self.assert_refused_everywhere("troupe deploy --dir=prod --yes --restart --skip=zoo3", "also needs --allow-downtime")
         self.on("admin", "troupe deploy --dir=prod --yes")
         self.assertIn("Nothing to do", self.on("admin", "troupe deploy --dir=prod"))
         self.check_the_lock()
@@ -362,6 +371,31 @@ class WalkThrough(MachinesTest):
             self.assertEqual(self.on(host, "sudo " + command), "No file has changed.\n")
         self.assertIn("Nothing to do", self.on("admin", "troupe deploy --dir=prod"))
 
+    def kill_apply_halfway(self):
+        """`troupe apply` runs sync just before it exchanges the folders, and `systemctl enable` just after that."""
+        checksums = "sha256sum node.conf node.pem .history"
+        self.on("admin", "troupe init --dir=prod --set=max-identities=50 && scp -qpr prod/nodes/zoo1 zoo1:halfway")
+        old, new = (self.sh(1, f"cd {folder} && {checksums}") for folder in ("/etc/troupe", "~ops/halfway"))
+        for program, arguments, expected in ("sync", "*.staged", old), ("systemctl", "*enable*", new):
+            killer = f'#!/bin/sh\ncase "$*" in {arguments}) exec kill -KILL $PPID;; esac\nexec /usr/bin/{program} "$@"\n'
+            self.machines.write(1, f"/root/{program}/{program}", killer)
+            apply = f"PATH=/root/{program}:$PATH troupe apply --from=/home/ops/halfway --restart=if-needed"
+            self.assertIn("exit code 137", self.sh(1, f"chmod +x {program}/{program}; {apply} || echo exit code $?"))
+            self.assertEqual(self.sh(1, f"cd /etc/troupe && {checksums}"), expected)
+            readable = "runuser -u nobody -- find /etc/troupe* -type f -readable -printf '%f\\n' 2> /dev/null || true"
+            self.assertEqual(set(self.sh(1, readable).split()), {"ca.pem", "node.conf"})
+        self.assertIn("zoo1: install and restart, for max-identities", self.on("admin", "troupe deploy --dir=prod --yes"))
+        self.sh(1, "test ! -e /etc/troupe.staged")
+
+    def check_that_scripts_of_release_0_9_work(self):
+        """This script has no history, has a symbolic link among a node's files, and would create the backup directory later."""
+        self.on("admin", "mkdir script && cp -a prod/* script && ln -s /etc/hostname script/nodes/zoo1/linked"
+                         " && sed -i s,/backups/prod,/backups/later, script/common.conf")
+        self.assertNotIn("FAILED", self.on("admin", PRINTED_LINES % "script"))
+        self.sh(1, "test -L /etc/troupe/linked && grep /backups/later /etc/troupe/node.conf && rm /etc/troupe/linked")
+        self.assert_refused_everywhere("troupe deploy --dir=prod --yes", "another copy of the directory")
+        self.on("admin", "troupe deploy --dir=prod --yes --overwrite")
+
     def renew_expired_certificates(self):
         home = self.machines.home
         (home / "ca.key").write_text(self.on("admin", "cat prod/ca.key"))
@@ -375,7 +409,8 @@ class WalkThrough(MachinesTest):
         for host in NODES:
             self.sh(self.number(host), "systemctl start troupe")
         # The test has made the certificates expire by an edit.
-        self.assertIn("No quorum serves", self.on("admin", DEPLOY + " --overwrite"))
+        self.assert_refused_everywhere(DEPLOY + " --overwrite", "also needs --allow-downtime")
+        self.assertIn("No quorum serves", self.on("admin", DEPLOY + " --overwrite --allow-downtime"))
         self.check_the_lock()
 
     def revoke_the_administrator_and_a_node(self):

@@ -153,7 +153,7 @@ class Init(harness.CommandTest):
         self.assertIn("valid for 20 days", output)
         self.assertIn("rotate the CA", errors)
         ca.write_text(reissue(self.dir / "ca.pem", self.dir / "ca.pem", key, 10, -1))
-        self.assert_refused(self.run_init(), "has expired", "--rotate-ca=trust")
+        self.assert_refused(self.run_init(), "expired on", "--rotate-ca=trust")
         self.assertIn("No certificate is valid", self.run_init("--rotate-ca=trust")[1])
         self.assertIn("valid for 365 days", self.init("--rotate-ca=switch"))
 

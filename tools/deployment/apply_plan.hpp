@@ -45,7 +45,7 @@ struct machine_state {
 
 struct apply_consent {
   bool overwrites = false;          ///< edits by hand, and deployments from another copy of the directory
-  bool replaces_node_conf = false;  ///< only an edit of node.conf
+  bool replaces_node_conf = false;  ///< any node.conf, as the lines of `troupe init` did in release 0.9
 };
 
 struct apply_plan {

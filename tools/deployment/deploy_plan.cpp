@@ -34,8 +34,11 @@ class deploy_planner {
     }
     for (const auto index : order) add_steps(index);
     if (serving_) return plan_;
-    if (!plan_.steps.empty() && !std::ranges::all_of(machines_, [](const auto& one) { return one.report.is_new; }))
-      plan_.risks.emplace_back("No quorum serves, so the checks that need peers are left out.");
+    // Starting stopped nodes cannot interrupt anything.
+    if (std::ranges::any_of(plan_.steps, [](const auto& step) { return step.kind != step_kind::start; }))
+      plan_.risks.emplace_back(
+          "No quorum serves, or no node could report its status. These steps do not ask the peers, and do not wait "
+          "until a node is safe to stop. If the ensemble does serve, they can interrupt it.");
     for (const auto index : order) plan_.steps.push_back({step_kind::await_sync, index});
     return plan_;
   }
@@ -66,8 +69,8 @@ class deploy_planner {
     for (const auto& [peer, refusal] : one.report.peer_refusals) {
       if (!asks_peers_ || gets_certificate_first(peer)) continue;
       add(refusal +
-          ". This happens if a step of a rotation was not deployed, or if a skipped node is revoked. To go on all the "
-          "same, add --no-peers");
+          ". This happens if a step of a CA rotation was not deployed, or if the certificate of a skipped node is "
+          "revoked. To deploy anyway, add --no-peers");
     }
     const auto address = member_address(one);
     if (one.report.is_new && !address.empty() && address != one.peer_address)
@@ -97,9 +100,10 @@ class deploy_planner {
     else if (request_.restarts_all || !report.restart_keys.empty())
       step.kind = step_kind::restart;
     if (step.kind == step_kind::restart && serving_) {
-      const bool is_needed = report.is_in_sync && !report.stop_obstacle.empty() && !has_repaired_member_;
+      // The quorum may also depend on a node that lags.
+      const bool is_needed = report.has_quorum && !report.stop_obstacle.empty() && !has_repaired_member_;
       // A node whose own status is unknown may still be a part of the quorum.
-      const bool serves = report.is_in_sync || machines_[*serving_].report.voters_in_sync.contains(one.id);
+      const bool serves = report.has_quorum || machines_[*serving_].report.voters_in_sync.contains(one.id);
       step.is_forced = is_needed || !serves || joins(one);
       if (is_needed)
         plan_.risks.push_back("The restart of " + one.host + " interrupts the service: " + report.stop_obstacle + ".");
@@ -119,8 +123,8 @@ class deploy_planner {
   deploy_request request_;
   std::optional<std::size_t> serving_;  ///< a member that is in sync with a quorum
   bool asks_peers_ = false;
-  bool has_repaired_member_ =
-      false;  ///< An earlier step brings a member back, so a reported obstacle may be gone by then.
+  /// An earlier step brings a member back, so a node that is not safe to stop now may be safe by its turn.
+  bool has_repaired_member_ = false;
   deploy_plan plan_;
 };
 

@@ -98,6 +98,23 @@ TEST_CASE_FIXTURE(serving_ensemble, "a node is restarted without a check only if
   CHECK(steps() == "restart 3, reload 2, reload 1");
 }
 
+TEST_CASE_FIXTURE(serving_ensemble, "the quorum may depend on a node that lags") {
+  machines[2].report.is_in_sync = false;
+  machines[2].report.restart_keys = {"memory"};
+  CHECK(steps() == "restart 3, reload 2, reload 1");
+  machines[2].report.stop_obstacle = "node 2 is down";
+  CHECK(plan().risks.size() == 1);
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "without a quorum, only a change to a running node is a risk") {
+  for (auto& one : machines) one.report = {.has_work = true};
+  machines[0].report = {.is_running = true};
+  CHECK(steps() == "start 2 at once, start 3 at once, await 1, await 2, await 3");
+  CHECK(plan().risks.empty());
+  machines[0].report.restart_keys = {"memory"};
+  CHECK(plan().risks.size() == 1);
+}
+
 TEST_CASE_FIXTURE(serving_ensemble, "without a quorum, only an error in a node's own files stops the deployment") {
   machines[2].report.peer_refusals = {{"1", "refused"}};
   CHECK(plan().errors.size() == 1);

@@ -187,7 +187,7 @@ int check_ca(const ca_files& ca, int days) {
   // A CA that was just created has a few seconds less than its full number of days.
   const auto left_days = left_s < 0 ? -1 : (left_s + 60) / seconds_a_day;
   if (left_days >= days) return days;
-  complain("warning: the CA in " + ca.directory.string() + (left_s < 0 ? " has expired on " : " expires on ") +
+  complain("warning: the CA in " + ca.directory.string() + (left_s < 0 ? " expired on " : " expires on ") +
            utc_text(expiry_ms).substr(0, 10) + ", and no certificate is valid after that; rotate the CA");
   return static_cast<int>(left_days);
 }

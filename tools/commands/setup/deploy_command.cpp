@@ -31,6 +31,7 @@ struct deploy_options {
   deployment::deploy_request request;
   migration_consent consent;
   bool overwrites = false;
+  bool allows_downtime = false;
   int timeout_s = 300;
 };
 
@@ -69,6 +70,7 @@ class deploy_run {
     for (const auto& step : plan.steps) std::cout << "  " << step_text(step) << "\n";
     for (const auto& risk : plan.risks) std::cout << "Warning: " << printable(risk) << "\n";
     std::cout << std::endl;
+    if (!plan.risks.empty() && !options_.allows_downtime) refuse_unattended_risk();
     if (!options_.consent.ask(plan.risks.empty() ? "Deploy?" : "Deploy despite the warning?")) return 0;
     for (const auto& step : plan.steps) take_step(step);
     // Only an ensemble that serves can tell which machines are not its members yet.
@@ -79,6 +81,13 @@ class deploy_run {
   }
 
  private:
+  /// Whoever wrote --yes into a script could not know that a node would be down during this run.
+  void refuse_unattended_risk() const {
+    const std::string reason = "these steps can interrupt the service, so --yes also needs --allow-downtime";
+    if (options_.consent.yes) throw usage_error("nothing was changed: " + reason);
+    if (options_.consent.is_dry_run) std::cout << "Note: " << reason << ".\n";
+  }
+
   bool is_on_list(const std::string& certificate) const {
     return is_revoked({options_.directory, content_if_present(options_.directory / "ca.pem"), {}}, certificate);
   }
@@ -171,7 +180,7 @@ class deploy_run {
 
   const deploy_options& options_;
   std::vector<deployment::checked_machine> machines_;
-  std::vector<std::string> archives_;  ///< of each machine's files, so that it gets exactly what it has checked
+  std::vector<std::string> archives_;  ///< made once, so that each machine installs the files that it has checked
 };
 
 int deploy_command(const deploy_options& options) {
@@ -201,7 +210,12 @@ run_command add_deploy(CLI::App& app) {
   command->add_option("--dir", options->directory, "the directory of `troupe init`")->type_name("DIR")->required();
   auto* dry_run =
       command->add_flag("--dry-run", options->consent.is_dry_run, "only checks, and prints what would change");
-  command->add_flag("--yes", options->consent.yes, "does not ask, even after a warning")->excludes(dry_run);
+  auto* yes = command->add_flag("--yes", options->consent.yes, "does not ask, but stops if the service is at risk");
+  yes->excludes(dry_run);
+  command
+      ->add_flag("--allow-downtime", options->allows_downtime,
+                 "with --yes: also goes on if no quorum serves, or if a restart interrupts the service")
+      ->needs(yes);
   command->add_option("--skip", options->skipped, "leaves out this machine, such as a dead one; repeatable")
       ->type_name("HOST")
       ->allow_extra_args(false);

@@ -144,11 +144,10 @@ void print_instructions(std::ostream& out, const init_options& options, const in
   if (!plan.is_first_run) print_machines(out, directory, plan);
   out << "\nInstall Troupe's package on each machine. Then check and change one machine at a time:\n\n"
       << "  troupe deploy --dir=" << status::shell_word(directory.string()) << "\n\n"
-      << "Without that command, these lines copy the files, and start or reload each node:\n\n";
+      << "Alternatively, these lines copy the files, and start or reload each node:\n\n";
   for (const auto& one : plan.machines) out << "  " << installation_line(directory, one) << "\n";
-  out << "\nIf a line prints FAILED, it has changed nothing. If it names a secret, run `troupe init` with the --dir "
-         "from\n"
-         "which that machine was set up.\n";
+  out << "\nIf a line prints FAILED, it has changed nothing. If its error names a secret, run `troupe init`\n"
+         "with the --dir from which that machine was set up.\n";
   if (plan.adds_settings)
     out << "\nA reload does not apply most settings. If the nodes were already running, then run\n"
            "`sudo systemctl restart troupe` on one machine at a time.\n";

@@ -77,9 +77,11 @@ std::vector<std::string> file_names_in(const std::filesystem::path& folder) {
   std::vector<std::string> names;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
     const auto name = entry.path().lexically_relative(folder).string();
-    if (entry.is_symlink() || !(entry.is_regular_file() || entry.is_directory()))
-      throw usage_error("'" + name + "' among the node's files is not a regular file; put a copy in its place");
-    if (entry.is_regular_file() && name != record_file) names.push_back(name);
+    if (entry.is_symlink() || entry.is_regular_file()) {
+      if (name != record_file) names.push_back(name);
+    } else if (!entry.is_directory()) {
+      throw usage_error("'" + name + "' in the node's folder is not a file, a symbolic link or a folder; remove it");
+    }
   }
   return names;
 }
@@ -92,8 +94,13 @@ configuration_result load_as_installed(const std::filesystem::path& folder, node
 
 deployment::file_set read_file_set(const std::filesystem::path& folder, const std::vector<std::string>& names) {
   deployment::file_set found;
-  for (const auto& name : names)
-    if (std::filesystem::exists(folder / name)) found.files[name] = checksum_of(content_if_present(folder / name));
+  for (const auto& name : names) {
+    const auto file = folder / name;
+    if (std::filesystem::is_regular_file(file))
+      found.files[name] = checksum_of(content_if_present(file));
+    else if (std::filesystem::is_symlink(file))
+      found.files[name] = checksum_of("link to " + std::filesystem::read_symlink(file).string());
+  }
   node_actor_config caf;
   if (const auto loaded = load_as_installed(folder, caf); loaded.errors.empty())
     found.settings = effective_settings(loaded.config, caf);
@@ -138,6 +145,11 @@ staged_folder::staged_folder(const std::filesystem::path& source, const std::vec
 
 void staged_folder::put(const std::filesystem::path& source, const std::filesystem::path& target) const {
   ensure_directory(target.parent_path(), public_directory_mode);
+  if (std::filesystem::is_symlink(source)) {
+    std::filesystem::remove(target);
+    std::filesystem::copy_symlink(source, target);
+    return;
+  }
   const auto mode = (static_cast<mode_t>(std::filesystem::status(source).permissions()) & 0755) | S_IRGRP;
   persistence::new_file fresh(target);
   if (::fchown(fresh.descriptor(), 0, group_) != 0 || ::fchmod(fresh.descriptor(), mode) != 0)

@@ -25,7 +25,7 @@ struct deployment_record {
 std::optional<deployment_record> read_record(const std::filesystem::path& folder);
 void write_record(const std::filesystem::path& folder, const deployment_record&);
 
-/// The files below a folder, relative to it. Throws usage_error at anything but files and folders.
+/// The files and symbolic links below a folder, relative to it. Throws usage_error at a special file, such as a socket.
 std::vector<std::string> file_names_in(const std::filesystem::path& folder);
 
 /// Reads node.conf of this folder as if it were in /etc/troupe.
