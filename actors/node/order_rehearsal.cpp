@@ -14,8 +14,9 @@ namespace {
 
 using rehearsal_stage = orders::rehearsal::stage;
 
-/// What a node without data needs on each volume: its journal, the room for locks, and the chunks of a snapshot in flight.
-constexpr std::uint64_t empty_node_bytes = 24 * health::disk_budget::mib;
+/// What a node without data needs on each volume: 8 MiB for its journal, 4 MiB of room without which it does not serve, and the chunks
+/// of a snapshot in flight. A larger margin would refuse recoveries that work.
+constexpr std::uint64_t empty_node_bytes = 16 * health::disk_budget::mib;
 constexpr std::uint64_t empty_node_inodes = 32;
 
 /// Drops warnings, because the node logs them again when it carries out the real order.

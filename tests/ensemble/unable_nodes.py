@@ -130,7 +130,7 @@ class UnableNodes(unittest.TestCase):
                 client.create("/large-", os.urandom(500_000), sequence=True)
         self.archive("/last")
         e.configure(2, {"sasl-users": '"missing.jaas"'})
-        self.fill(3, leaving_bytes=28 * MIB)
+        self.fill(3, leaving_bytes=20 * MIB)
         self.assert_refused("restore", 1, "node 2 cannot take new data: it would not start again", "missing.jaas", "node 3 cannot")
         self.empty(3)
         self.assert_refused("restore", 2, "on the machine of another node")
@@ -142,7 +142,7 @@ class UnableNodes(unittest.TestCase):
 
     def test_nodes_below_min_free_space_follow_if_the_new_data_fits(self):
         for node in NODES:
-            self.fill(node, leaving_bytes=30 * MIB)
+            self.fill(node, leaving_bytes=17 * MIB)
         self.assertNotIn("Left out", self.restore(1))
         self.ensemble.wait_for_all()
         for node in NODES:
