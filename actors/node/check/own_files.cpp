@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <system_error>
 #include <utility>
 
@@ -109,6 +110,14 @@ void check_output_file(const std::filesystem::path& file, const char* key, bool 
   if (code != 0) errors.push_back(file.string() + " ('" + key + "') cannot be written: " + text_of(code));
 }
 
+/// Permission bits do not show whether root can create a directory, for example in /proc. Returns 0 or an errno.
+int try_creating_directory_in(const std::filesystem::path& parent) {
+  auto name = (parent / ".troupe-check-XXXXXX").string();
+  if (::mkdtemp(name.data()) == nullptr) return errno;
+  ::rmdir(name.c_str());
+  return 0;
+}
+
 void check_directory(const std::filesystem::path& directory, bool is_created, std::vector<std::string>& errors) {
   const auto there = nearest_existing(directory);
   std::error_code failed;
@@ -116,7 +125,7 @@ void check_directory(const std::filesystem::path& directory, bool is_created, st
     errors.push_back("the data directory " + directory.string() + " is not a directory");
     return;
   }
-  int code = try_writing_in(there);
+  int code = there == directory ? try_writing_in(there) : try_creating_directory_in(there);
   // Root can create the directory where this user cannot, but the user still has to reach it.
   if (code == EACCES && is_created && there != directory && ::access(there.c_str(), X_OK) == 0) code = 0;
   if (code == 0) return;
