@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+from unittest import mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "ensemble"))
 import harness  # noqa: E402
@@ -30,7 +31,8 @@ class Tools(harness.EnsembleTest):
 
     def test_the_status_lists_plug_ins_and_actors(self):
         name = os.path.basename(PLUGIN)
-        expected = [{"kind": "actor", "name": "it", "state": "working"}, {"kind": "plug-in", "name": name, "state": "working"}]
+        expected = [{"kind": "actor", "name": "it", "state": "working", "build": None},
+                    {"kind": "plug-in", "name": name, "state": "working", "build": mock.ANY}]
         harness.wait_until(lambda: json.loads(self.troupe("status", "--json").stdout)["nodes"][0]["extensions"] == expected, "the list")
         self.assertRegex(self.troupe("status").stdout, r"\nactor +it +1\nplug-in +%s +1\n" % name)
 
