@@ -140,8 +140,11 @@ void forwarder::on_reply(caf::mailbox_element_ptr reply, caf::execution_unit* un
   if (reply->content().match_elements<caf::error>()) {
     // These errors would claim that nothing was done. The target may have passed them on from a request of its own.
     const auto error = reply->content().get_as<caf::error>(0);
+    // CAF reports a receiver that is down also for a lost connection, and may do so before the connector learns of the loss.
     if (error == caf::sec::request_receiver_down)
-      reply = error_message(client::code::connection_loss, "the actor has ended");
+      reply = error_message(client::code::connection_loss,
+                            "the actor has ended, or the connection is lost (CAF also closes it if one message takes "
+                            "longer than middleman.connection-timeout to arrive)");
     else if (!may_have_been_delivered(error))
       reply = error_message(client::code::connection_loss,
                             std::string("the actor has failed with '") + client::failure_of(error).what() + "'");
