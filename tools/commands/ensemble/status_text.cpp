@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
@@ -93,19 +94,22 @@ std::string links_text(const status::ensemble_view& view) {
 
 std::string extensions_text(const status::ensemble_view& view) {
   std::map<std::tuple<status::extension_kind, std::string, std::string>, std::string> nodes_of;
+  std::map<std::string, std::set<std::string>> builds_of;
   for (const auto& node : view.nodes) {
     if (!node.report || !node.report->extensions) continue;
     for (const auto& one : *node.report->extensions) {
       const auto state = one.state == status::extension_state::working ? "" : fmt::format(" ({})", name_of(one.state));
       append_item(nodes_of[{one.kind, one.name, one.build}], ", ", std::to_string(node.id) + state);
+      if (!one.build.empty()) builds_of[one.name].insert(one.build);
     }
   }
   if (nodes_of.empty()) return {};
   auto text = "\n" + fmt::format(extension_row_format, "extension", "name", "nodes");
   for (const auto& [extension, nodes] : nodes_of) {
     const auto& [kind, name, build] = extension;
+    const bool shows_build = !build.empty() && builds_of[name].size() > 1;
     text += fmt::format(extension_row_format, name_of(kind), printable(name),
-                        build.empty() ? nodes : nodes + " (build " + printable(build) + ")");
+                        shows_build ? nodes + " (build " + printable(build) + ")" : nodes);
   }
   return text;
 }
