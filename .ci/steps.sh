@@ -7,6 +7,7 @@
     libmicrohttpd-dev libcurl4-openssl-dev libexpat1-dev libkrb5-dev libpcre2-dev libisal-dev libjs-chart.js libjs-codemirror node-diff
     libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev procps)
   check_packages=(clang mold python3)
+  docs_packages=(mkdocs mkdocs-material python3-cmarkgfm)
   sanitizer_packages=(clang libclang-rt-dev mold)
   sanitized_targets=(unit_tests troupe troupe-simulate)
   short_test_packages=(git openssl python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper default-jdk-headless

@@ -8,9 +8,15 @@ install(PROGRAMS ${CMAKE_SOURCE_DIR}/packaging/container/entrypoint ${CMAKE_SOUR
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/packaging/container/ DESTINATION share/troupe/container ${service_files}
         FILES_MATCHING PATTERN *.sh PATTERN *.tsv PATTERN compose EXCLUDE)
 # The pages that messages name, and what they lead to.
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/monitoring DESTINATION share/doc/troupe ${service_files})
-install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md
-        DESTINATION share/doc/troupe ${service_files})
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/packaging/documents.txt)
+file(STRINGS ${CMAKE_SOURCE_DIR}/packaging/documents.txt documents REGEX "^[^#]")
+foreach(document IN LISTS documents)
+  if(IS_DIRECTORY ${CMAKE_SOURCE_DIR}/${document})
+    install(DIRECTORY ${CMAKE_SOURCE_DIR}/${document} DESTINATION share/doc/troupe ${service_files})
+  else()
+    install(FILES ${CMAKE_SOURCE_DIR}/${document} DESTINATION share/doc/troupe ${service_files})
+  endif()
+endforeach()
 # The notices of the JavaScript libraries in the executable.
 install(FILES ${CMAKE_BINARY_DIR}/actors/console-licenses.txt DESTINATION share/doc/troupe COMPONENT troupe)
 

@@ -42,10 +42,13 @@ def add_program(bundle: Path, executable: Path, build: Path, system: System) -> 
 
 def add_documents(bundle: Path, native_executable: Path) -> None:
     documents = bundle / "share/doc/troupe"
-    for name in "docs", "monitoring":
-        shutil.copytree(SOURCE / name, documents / name)
-    for name in "README.md", "CHANGELOG.md", "SECURITY.md", "packaging/node.conf", "packaging/troupe.service":
-        shutil.copy(SOURCE / name, documents)
+    documents.mkdir(parents=True, exist_ok=True)
+    names = re.findall(r"(?m)^[^#\n].*", (PACKAGING / "documents.txt").read_text())
+    for name in *names, "packaging/node.conf", "packaging/troupe.service":
+        if (SOURCE / name).is_dir():
+            shutil.copytree(SOURCE / name, documents / name)
+        else:
+            shutil.copy(SOURCE / name, documents)
     output(native_executable, f"--write-manual={bundle}/share")
 
 

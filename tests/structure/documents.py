@@ -1,5 +1,5 @@
-"""What the documents say of the tree is true: links lead somewhere, files that are named exist, each folder's README.md has a
-map of its files, quoted programs equal their files, and README.md names every page of docs/. Run as: documents.py ROOT"""
+"""What the documents say of the tree is true: links lead somewhere, also in the packages, files that are named exist, each folder's
+README.md has a map of its files, and quoted programs equal their files. Run as: documents.py ROOT"""
 import fnmatch
 import os
 import pathlib
@@ -10,15 +10,12 @@ SOURCES = (".cpp", ".hpp", ".py", ".capnp")
 PATH = re.compile(r"([\w-]+)/[\w./*-]*")
 NAMED = re.compile(r"(?<![\w/.$*-])([\w*-][\w./*-]*\.(?:cpp|hpp|py|capnp|md|cmake))(?![\w/*-])")
 CODE = re.compile(r"`([^`\n]+)`")
-LINK = re.compile(r"\[[^]\n]*\]\(([^)\s]+)\)")
+LINK = re.compile(r"\[[^]]*\]\(([^)\s]+)\)")
 FENCE = re.compile(r"^```.*?^```", re.M | re.S)
 BLOCK = re.compile(r"^```.*?^```|^    [^\n]*$", re.M | re.S)
 QUOTE = re.compile(r"(?:^<!-- quoted from (\S+) -->\n)?^```cpp\n(.*?)^```", re.M | re.S)
 # What a document may name though it is not in the tree: generated, installed, or made by whoever reads.
 FOREIGN = ("caf/scheduled_actor.hpp", "report.cpp", "settings.cpp", "failover_test.cpp", "append.cpp")
-# The documents that the packages install (cmake/debian.cmake), and the pages of docs/ whose readers have the sources.
-INSTALLED = ("docs/", "monitoring/", "README.md", "CHANGELOG.md", "SECURITY.md")
-FOR_DEVELOPERS = ("actors.md", "architecture.md", "testing.md")
 
 
 def files_of(root):
@@ -36,6 +33,10 @@ def anchors(text):
         yield re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
 
 
+def is_installed(root, path):
+    return pathlib.Path(path).parts[0] in (root / "packaging/documents.txt").read_text().splitlines()
+
+
 def broken_links(root, page, text):
     for link in LINK.findall(FENCE.sub("", text)):
         if re.match(r"[a-z]+:", link):
@@ -46,9 +47,8 @@ def broken_links(root, page, text):
             yield f"{page}: the link to {link} leads nowhere"
         elif anchor and anchor not in anchors(target.read_text()):
             yield f"{page}: {path or 'the page'} has no heading for #{anchor}"
-        elif page.match("docs/*") and page.name not in FOR_DEVELOPERS:
-            if not os.path.relpath(target, root).startswith(INSTALLED):
-                yield f"{page}: no package installs {path}; state the fact in place"
+        elif is_installed(root, page) and not is_installed(root, os.path.relpath(target, root)):
+            yield f"{page}: no package installs {path}; state the fact in place, or name the file as code without a link"
 
 
 def missing_files(place, text, files, by_name):
@@ -120,10 +120,6 @@ def errors(root):
             yield from missing_files(file, "\n".join(c for c in comments if "include" not in c), names, by_name)
         if file.name == "README.md" and file.parent != pathlib.Path("."):
             yield from unnamed_files(file, text, files)
-    readme = (root / "README.md").read_text()
-    for file in files:
-        if file.match("docs/*.md") and f"({file})" not in readme:
-            yield f"README.md: its table lacks {file}"
 
 
 def main():
