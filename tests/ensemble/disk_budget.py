@@ -98,13 +98,19 @@ class LogVolume(SmallVolumes):
         self.repository.rename(self.repository.parent / "away")
         for node in self.ensemble.nodes:
             self.assertLess(self.ensemble.fresh_metrics(node)["disk_free_bytes"], VOLUME_MB * MIB)
-        for _ in range(3 * VOLUME_MB):  # one and a half times the volume, and none may be refused
-            self.writer.set("/", LARGE_VALUE)
+        # The rounds write one and a half times the volume, and no write may be refused. The log can be trimmed only up to the checkpoint,
+        # which is on another disk that may stall. So the writer stays at most two rounds ahead of the checkpoint.
+        last_of_previous_round = 0
+        for _ in range(10):
+            written = [self.writer.set("/", LARGE_VALUE) for _ in range(3 * VOLUME_MB // 10)]
+            for node in self.ensemble.nodes:
+                self.ensemble.wait_for_metric(node, "checkpoint_zxid", at_least=last_of_previous_round)
+            last_of_previous_round = written[-1].mzxid
         self.assertEqual(self.running(), self.pids)
         self.ensemble.down()
         for node in self.ensemble.nodes:
             self.ensemble.restart(node)
-        self.assertEqual(self.client(self.ensemble.wait_for_all()).set("/", b"").version, 3 * VOLUME_MB + 2)
+        self.assertEqual(self.client(self.ensemble.wait_for_all()).set("/", b"").version, 10 * len(written) + 2)
 
     def test_status_names_the_volume_and_one_below_min_free_space_accepts_writes(self):
         self.start(1, {"min-free-space": '"%dMiB"' % (2 * VOLUME_MB)}, mount_at="log")
