@@ -161,7 +161,8 @@ class Rollback(harness.EnsembleTest):
 
     def stop(self, node):
         page = self.section("Rolling upgrade", node)
-        page.run(page.quoted("until troupe status").replace("status", "status " + page.quoted("--server")), TODAY)
+        servers = self.section("From 0.2 or earlier", node).quoted("--server")
+        page.run(page.quoted("until troupe status").replace("status", "status " + servers), TODAY)
         self.ensemble.signal(node, signal.SIGTERM)
         harness.wait_until(lambda: not self.ensemble.runs(node), "node %d has stopped" % node)
 
@@ -187,7 +188,8 @@ class Rollback(harness.EnsembleTest):
             page = self.section("Rollback", node)
             self.stop(node)
             if self.former_level < LEVEL_OF_IDENTITY:
-                page.run(page.quoted("sed -i '/" if self.former_level == 1 else "sed -i 's"))
+                notes = self.section("From 0.2 or earlier", node)
+                notes.run(notes.quoted("sed -i '/" if self.former_level == 1 else "sed -i 's"))
             page.run(page.quoted("troupe node"), FORMER)
             self.start(node, FORMER)
 
