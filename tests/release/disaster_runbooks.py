@@ -27,7 +27,7 @@ chmod 2770 /backups
 
 class Service(MachinesTest):
     def start(self, size):
-        """Sets the nodes up as docs/install.md does with a zoo.cfg."""
+        """Sets the nodes up as docs/zoo-cfg.md does for the service."""
         machines = self.boot(*(f"zoo{node}" for node in range(1, size + 1)))
         machines.install_troupe()
         servers = "".join(f"server.{node}={machines.ip(node)}:2888:3888;{machines.ip(node)}:2181\n" for node in machines.nodes)
