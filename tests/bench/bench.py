@@ -38,7 +38,7 @@ def arguments():
         "\n./dev bench workloads --help: models of eight applications, with limited memory and bandwidth")
     parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone failover instructions)")
     parser.add_argument("--write", action="store_true",
-                        help="update docs/benchmarks.md and tests/bench/results.md; rows that other work disturbed are skipped")
+                        help="update the tables that docs/benchmarks.md and tests/bench/results.md have; rows that other work disturbed are skipped")
     parser.add_argument("--quick", action="store_true", help="a first look: one run of a second, a hundredth of the sizes")
     parser.add_argument("--runs", type=int, default=3, help="runs of each point; the median counts (3)")
     parser.add_argument("--seconds", type=float, default=5, help="duration of each run (5)")
@@ -120,6 +120,8 @@ def measure(how, group, names, committed):
 
 def committed_rows(group):
     """Only those from this kind of CPU: a slower machine is not a regression. Counts do not depend on the speed."""
+    if group not in tables.RECORDED:
+        return {}
     try:
         page = tables.page_of(group).read_text()
         if group == "instructions":
@@ -156,7 +158,8 @@ def main():
         names = [name for name in members if name in how.points]
         if not names:
             continue
-        if how.write:
+        writes = how.write and group in tables.RECORDED
+        if writes:
             tables.replaced(tables.page_of(group).read_text(), group, "")  # fails before the measurement if the table has no place
         header = header_of(how, group)
         print("\n" + aligned(header, header))
@@ -165,7 +168,7 @@ def main():
         failed += wrong
         fallen += fell
         good = [row for row in rows if not row.disturbed()]
-        if how.write and good:
+        if writes and good:
             write(group, good)
     print("\nFell by more than noise: %s" % (", ".join(fallen) or "nothing"))
     if failed:

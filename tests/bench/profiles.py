@@ -1,4 +1,4 @@
-"""profiles.py [--write]: where the processors' time goes under the loads that miss their aims. It needs Debian's linux-perf, the right
+"""profiles.py: where the processors' time goes under the loads that miss their aims. It needs Debian's linux-perf, the right
 to profile the kernel, and what `./dev bench` has built."""
 import collections
 import concurrent.futures
@@ -52,16 +52,11 @@ def profile(machine, words):
 
 
 def main():
-    if sys.argv[1:] not in ([], ["--write"]) or not shutil.which("perf"):
+    if sys.argv[1:] or not shutil.which("perf"):
         sys.exit(__doc__)
     with servers.Machine(3, with_zookeeper=False) as machine:
         rows = [[name, *profile(machine, words)] for name, words in LOADS.items()]
-    table = tables.table(["% of both cores", *COLUMNS, "Troupe's busiest function"], rows)
-    print(table)
-    if "--write" in sys.argv:
-        caption = tables.caption(dict.fromkeys(LOADS, servers.this_setup(with_zookeeper=False)))
-        page = tables.page_of("profiles")
-        page.write_text(tables.replaced(page.read_text(), "profiles", table + caption))
+    print(tables.table(["% of both cores", *COLUMNS, "Troupe's busiest function"], rows))
 
 
 if __name__ == "__main__":

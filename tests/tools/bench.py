@@ -71,7 +71,7 @@ class Tables(unittest.TestCase):
         self.assertIn("WORSE by 5.0", share(5).fell(committed))
 
     def test_the_pages_have_every_table_with_its_cpu_and_release_and_the_matching_chart(self):
-        for group in tables.SIDES:
+        for group in tables.RECORDED:
             for setup in tables.setups(tables.page_of(group).read_text(), group).values():
                 self.assertRegex(setup, r"cores of .* with Troupe \d")
         self.assertEqual(tables.PAGE.with_suffix(".svg").read_text(), chart.svg(tables.PAGE.read_text()))
