@@ -12,7 +12,7 @@
   sanitized_targets=(unit_tests troupe troupe-simulate)
   short_test_packages=(git openssl python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper default-jdk-headless
     libcurator-recipes-java)
-  test_packages=("${short_test_packages[@]}" dpkg-dev spin python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
+  test_packages=("${short_test_packages[@]}" "${docs_packages[@]}" dpkg-dev spin python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
     chromium chromium-driver libnss3-tools strace vde-switch vde-wirefilter)
   cores=$(nproc 2> /dev/null || echo 1)
 }

@@ -5,6 +5,8 @@ site_dir: ../../build/site
 strict: true
 use_directory_urls: false  # so that links work without a web server
 hooks: [pages.py, github_markdown.py, offline_search.py]
+plugins:
+  - search: {separator: '\s+'}  # not hyphens, so that log-retain-bytes is one word
 extra_css: [manual.css]
 extra:
   generator: false
