@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 import cmarkgfm
 import pygments
 from markdown import Extension, Markdown
+from markdown.util import Registry
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.pages import Page
 from pygments.formatters import HtmlFormatter
@@ -59,7 +60,7 @@ def parse(lines: list[str]) -> ElementTree.ElementTree:
 
 class GitHubParser(Extension):
     def extendMarkdown(self, md: Markdown) -> None:
-        md.preprocessors = []
+        md.preprocessors = Registry()
         md.parser.parseDocument = parse
         md.treeprocessors.deregister("inline")
         md.treeprocessors.deregister("prettify")
