@@ -162,6 +162,7 @@ troupe_unit_test(actors/client/named troupe_named troupe_recipes)
 target_sources(test_actors_client_named PRIVATE actors/client/recipes/fake_ensemble.cpp)
 troupe_unit_test(tools/shell troupe_cli)
 troupe_unit_test(tools/deployment troupe_deployment)
+troupe_unit_test(tools/migration troupe_migration troupe_actors)
 
 set(arguments_plugin_interface ${CMAKE_CXX_COMPILER})
 set(arguments_other_caf ${CMAKE_CXX_COMPILER})

@@ -90,6 +90,27 @@ void jvm_flags::add_argument(const std::string& argument) {
   computed.erase(property.key);
 }
 
+void jvm_flags::add_exact_text(const std::string& text, bool is_file) {
+  std::string word;
+  char quote = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char letter = text[at];
+    if (quote != 0 && is_file && letter == '\\' && at + 1 < text.size())
+      word += text[++at];
+    else if (quote != 0 && letter == quote)
+      quote = 0;
+    else if (quote == 0 && (letter == '"' || letter == '\''))
+      quote = letter;
+    else if (quote == 0 && is_file && letter == '#' && word.empty())
+      at = std::min(text.find('\n', at), text.size());
+    else if (quote == 0 && std::string_view(" \t\r\n").find(letter) != std::string_view::npos)
+      add_argument(std::exchange(word, {}));
+    else
+      word += letter;
+  }
+  add_argument(word);
+}
+
 void jvm_flags::add_text(const std::string& text, bool is_unit) {
   bool is_for_clients = false;
   for (const auto& line : logical_lines(text)) {
@@ -206,20 +227,6 @@ jvm_flags unit_files::flags_of(const std::string& unit, const std::filesystem::p
   }
   for (const auto& file : files) flags.add_text(read_configuration_file(file).text);
   return flags;
-}
-
-std::vector<dependent_unit> unit_files::dependents_of(const std::string& unit, bool counts_wants) const {
-  std::vector<dependent_unit> found;
-  for (const auto& name : names()) {
-    for (const auto& file : files_of(name)) {
-      const auto text = read_configuration_file(file).text;
-      const auto names_unit = [&](const char* key) { return std::ranges::count(unit_values(text, key), unit) != 0; };
-      if (std::ranges::any_of(std::array{"Requires", "Requisite", "BindsTo", "PartOf"}, names_unit) ||
-          (counts_wants && name.ends_with(".service") && names_unit("Wants")))
-        found.push_back({name, file});
-    }
-  }
-  return found;
 }
 
 std::vector<std::filesystem::path> unit_files::possible_zoo_cfgs() const {

@@ -1,5 +1,5 @@
 #pragma once
-/// What the files of systemd and the start scripts say about a ZooKeeper server. They are read as text, because systemd tells
+/// What the files of systemd and the start scripts say about a stopped ZooKeeper server. They are read as text, because systemd tells
 /// nothing about a unit that is masked, and because no script must run.
 
 #include <filesystem>
@@ -17,18 +17,14 @@ struct jvm_flags {
 
   /// One argument of the JVM, as it is.
   void add_argument(const std::string&);
+  /// The flags in a variable that the JVM reads itself, or in an argument file (`is_file`). No shell expands these.
+  void add_exact_text(const std::string&, bool is_file);
   /// The flags in a script, a unit or a file of variables. Those for ZooKeeper's shell (CLIENT_JVMFLAGS) are left out.
   void add_text(const std::string&, bool is_unit = false);
 };
 
 /// Whether a node would act on this system property, or refuse it.
 bool affects_node(const std::string& property);
-
-/// A unit that systemd stops together with ZooKeeper's.
-struct dependent_unit {
-  std::string name;
-  std::filesystem::path file;  ///< that has the dependency
-};
 
 class unit_files {
  public:
@@ -38,17 +34,15 @@ class unit_files {
 
   /// The name of the unit that starts the server with this zoo.cfg. Without any evidence, it is zookeeper.service.
   std::string unit_of(const std::filesystem::path& zoo_cfg) const;
-  /// The unit's file and its drop-ins, without comments.
-  std::string text_of(const std::string& unit) const;
   /// The flags in the unit, in its files of variables, and in the scripts beside zoo.cfg.
   jvm_flags flags_of(const std::string& unit, const std::filesystem::path& zoo_cfg) const;
-  /// `counts_wants`: also the services that only start the unit.
-  std::vector<dependent_unit> dependents_of(const std::string& unit, bool counts_wants) const;
   /// The files that the units of ZooKeeper servers name or imply as their configuration.
   std::vector<std::filesystem::path> possible_zoo_cfgs() const;
 
  private:
   std::set<std::string> names() const;
+  /// The unit's file and its drop-ins, without comments.
+  std::string text_of(const std::string& unit) const;
   std::vector<std::string> server_units() const;
   std::vector<std::filesystem::path> files_of(const std::string& unit) const;
 

@@ -146,12 +146,10 @@ remedy migrate_machines(const ensemble_view& view, const std::vector<node_id>& i
   for (const auto id : ids) append_item(hosts, ", ", view.members.find(id)->address.host);
   const bool is_service = node_commands(view, ids.front()).deployed().started_by == deployment::kind::systemd;
   return {"For " + nodes_text(ids) + " (" + hosts +
-              "), stop ZooKeeper or a node without data, run `troupe migrate in`, and start the node. In a container, "
-              "only change the image. The dry run prints the line for that machine. Repeating this on a migrated "
-              "machine does no harm.",
-          is_service ? "systemctl mask --now zookeeper && troupe migrate in --zoo-cfg=ZOO-CFG --yes && systemctl "
-                       "enable --now troupe"
-                     : "",
+              "), run `troupe migrate in`. First stop a node that runs there without data. In a container, only change "
+              "the image. The dry run prints the line for that machine. Repeating this on a migrated machine does no "
+              "harm.",
+          is_service ? "troupe migrate in --zoo-cfg=ZOO-CFG --swap-services --yes" : "",
           {action::start_nodes, ids}};
 }
 

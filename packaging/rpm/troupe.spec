@@ -39,6 +39,7 @@ id troupe > /dev/null 2>&1 || useradd --system --gid troupe --home-dir /var/lib/
 %post
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 [ "$1" != 1 ] || echo "Troupe is installed, and does not run yet. See /etc/troupe/node.conf, then: systemctl enable --now troupe"
+[ "$1" != 1 ] || echo "If Troupe is to replace ZooKeeper on this machine, do not start it. Use \`troupe migrate in\` instead."
 
 %preun
 [ "$1" != 0 ] || [ ! -d /run/systemd/system ] || systemctl disable --now troupe.service || true

@@ -1,4 +1,4 @@
-"""From ZooKeeper's archive in /opt to the .deb, back, and in again. ZooKeeper has its own unit, TLS, SASL, and a broker that requires it."""
+"""From ZooKeeper's archive in /opt to the .deb, back, and in again. ZooKeeper has a linked unit, TLS, SASL, and a broker that requires it."""
 
 import re
 
@@ -47,19 +47,21 @@ class FromArchive(InPlaceTest):
         self.assert_serving("zookeeper")
         ports = machines.listening_ports(machines.wait_for_leader())
         brokers = self.brokers()
-        check, _, migrate = self.lines_of("Steps")
+        check, migrate = self.lines_of("Steps")
 
         for node in machines.nodes:
-            refusal = self.sh(node, check, succeeds=False)
-            self.assertIn("kafka.service", refusal)
+            self.assertIn("kafka.service", self.sh(node, check, succeeds=False))
+            refusal = self.sh(node, migrate, succeeds=False)
             self.sh(node, *re.findall(r"(?m)^(?:troupe:)? +(.*daemon-reload.*)$", refusal))
             log_option = re.search(r"--log-dir=/mnt/disk/[\w-]+", self.sh(node, check))[0]
         check, migrate = (line.replace("migrate in", f"migrate in {log_option}") for line in (check, migrate))
-        machines.sh_everywhere(check)
+        self.assertIn("would have no quorum", self.sh(1, f"troupe certs --dir=other zk1 && {migrate} --set=peer-tls-ca=/root/other/ca.pem", succeeds=False))
         self.sh(1, migrate)
+        # Only the migrated node can tell that it lacks this secret.
+        refusal = self.sh(2, f"seq 32 | tr -d '\\n' > secret && {migrate} --set=peer-secret=/root/secret", succeeds=False)
+        self.assertIn("migrated already:\ntroupe: node 1:", refusal)
         self.cancel(1)
 
-        machines.sh_everywhere(check)
         self.migrate_in(migrate)
         for node in machines.nodes:
             self.assertLessEqual(machines.listening_ports(node), ports)

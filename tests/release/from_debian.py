@@ -2,7 +2,7 @@
 
 import artifacts
 import zookeeper_machines
-from in_place import InPlaceTest
+from in_place import InPlaceTest, released_line
 
 # Ansible's module `file` follows symbolic links, as -L does.
 OLD_AUTOMATION = "chown -R -L zookeeper: /var/lib/zookeeper /etc/zookeeper"
@@ -15,16 +15,15 @@ class FromDebian(InPlaceTest):
         machines.install_troupe()
         self.hold_locks(machines.connect)
         ports = machines.listening_ports(machines.wait_for_leader())
-        check, migrate, _ = self.lines_of("Steps")
+        check, migrate = self.lines_of("Steps")
 
         for option in "--set=data-dir=/var/lib/zookeeper/ours", "--log-dir=/var/lib/zookeeper/ours":
             self.assertIn("belongs to ZooKeeper", self.sh(1, f"{check} {option}", succeeds=False))
         self.assertIn("/usr", self.sh(1, f"{check} --log-dir=/usr/local/ours", succeeds=False))
-        machines.sh_everywhere(check)
+        self.assertIn(migrate, self.sh(1, check))
         self.sh(1, migrate)
         self.cancel(1)
 
-        machines.sh_everywhere(check)
         self.migrate_in(migrate)
         for node in machines.nodes:
             self.assertLessEqual(machines.listening_ports(node), ports)
@@ -43,15 +42,14 @@ class FromDebian(InPlaceTest):
         self.reboot("troupe")
         self.assert_checklist_holds()
 
-    def test_a_machine_is_set_up_again_after_a_purge_of_troupe(self):
+    def test_the_released_line_migrates_and_sets_a_machine_up_again_after_a_purge_of_troupe(self):
         machines = self.boot("zk1", "zk2", "zk3")
         zookeeper_machines.install_debian(machines)
         machines.install_troupe()
         self.hold_locks(machines.connect)
-        _, migrate, _ = self.lines_of("Steps")
         # The service cannot read /home, so the command must copy this file.
         machines.sh_everywhere("seq 32 | tr -d '\\n' > /home/secret")
-        migrate = migrate.replace("--yes", "--yes --set=peer-secret=/home/secret")
+        migrate = released_line(self.zoo_cfg, options="--set=peer-secret=/home/secret")
         self.migrate_in(migrate)
 
         self.sh(3, "apt-get purge -y troupe && test ! -e /etc/troupe")

@@ -32,8 +32,10 @@ SuccessExitStatus=143
 [Install]
 WantedBy=multi-user.target
 """
+# Each machine's broker requires ZooKeeper in another way: by its name, by its alias, and by a link in `kafka.service.requires`.
+BROKER_REQUIREMENTS = {1: "Requires=zookeeper.service", 2: "Requires=zk.service", 3: ""}
 BROKER_UNIT = """[Unit]
-Requires=zookeeper.service
+{}
 After=zookeeper.service
 
 [Service]
@@ -52,7 +54,9 @@ rm conf/server.pem
 chmod 600 conf/*
 chmod +x bin/start
 chown -R zookeeper: . /mnt/disk/zookeeper
-systemctl enable --now zookeeper kafka
+ln -s zookeeper.service /etc/systemd/system/zk.service
+systemctl enable /opt/zookeeper/zookeeper.service kafka
+systemctl start zookeeper kafka
 """
 
 
@@ -81,7 +85,7 @@ def make_certificates(machines):
 
 
 def install_archive(machines):
-    """The layout of ZooKeeper's archive, with Debian's jars. It has its own unit, TLS, SASL, a disk for the log, and a dependent unit."""
+    """The layout of ZooKeeper's archive, with Debian's jars. It has a linked unit, TLS, SASL, a disk for the log, and a dependent unit."""
     certificates = make_certificates(machines)
     for node, host in machines.hosts.items():
         files = {
@@ -91,12 +95,14 @@ def install_archive(machines):
             "/opt/zookeeper/conf/ca.pem": (certificates / "ca.pem").read_text(),
             "/opt/zookeeper/bin/start": START_SCRIPT,
             "/opt/zookeeper/data/myid": f"{node}\n",
-            "/etc/systemd/system/zookeeper.service": ZOOKEEPER_UNIT,
-            "/etc/systemd/system/kafka.service": BROKER_UNIT,
+            "/opt/zookeeper/zookeeper.service": ZOOKEEPER_UNIT,
+            "/etc/systemd/system/kafka.service": BROKER_UNIT.format(BROKER_REQUIREMENTS[node]),
         }
         for path, text in files.items():
             machines.write(node, path, text)
         machines.sh(node, INSTALL_ARCHIVE)
+        if not BROKER_REQUIREMENTS[node]:
+            machines.sh(node, "systemctl add-requires kafka.service zookeeper.service")
     machines.wait_for_all()
 
 

@@ -78,7 +78,8 @@ ALLOWED = {
     "simulator": "cluster/* persistence/* actors/* simulator/disk simulator/history",
 
     "tools/shell": "cluster/tree actors/io actors/zkclient actors/client/core",
-    "tools/migration": "actors/operations/migration cluster/* persistence/directory persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config",
+    "tools/migration": "actors/operations/migration cluster/* persistence/directory persistence/store persistence/zookeeper actors/mirror/protocol actors/io actors/zkclient actors/config "
+                       "actors/node",
     "tools/deployment": "",
     "tools/simulate": "simulator/*",
     "tools/commands": "cluster/* persistence/* actors/* tools/simulate tools/shell tools/migration tools/deployment",
@@ -102,7 +103,7 @@ IMPURE = re.compile(
     r'sys/(?!mman\.h).*|netinet/.*|unistd\.h|poll\.h|pthread\.h|ctime|time\.h|spdlog/.*)>')
 # The headers of base/ that would bring these in.
 IMPURE_BASE = {"base/cgroup.hpp", "base/child_process.hpp", "base/clock.hpp", "base/hand_over.hpp", "base/made_in_order.hpp",
-               "base/relaxed.hpp", "base/socket_address.hpp", "base/unique_fd.hpp"}
+               "base/programs.hpp", "base/relaxed.hpp", "base/socket_address.hpp", "base/unique_fd.hpp"}
 SOURCE_SUFFIXES = {".cpp", ".hpp", ".c", ".cc", ".h", ".inc", ".ipp"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"][^>"]+[>"])')
 TABLE = "tests/structure/include_direction.py"

@@ -166,6 +166,8 @@ class MigrateIn(harness.CommandTest):
         self.assertIn("know it as 127.0.0.1, but its certificate is for zoo1.example.org", self.migrate(1, "--dry-run", named, code=2))
         self.migrate(1, "--dry-run", named, "--set=peer-tls-verify-names=false")
         self.migrate(1, "--dry-run", numbered)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/other", "127.0.0.1")[0], 0)
+        self.assertIn("fails verification", self.migrate(1, "--dry-run", numbered.replace("127.0.0.1.pem", "other/127.0.0.1.pem"), code=2))
         self.passed = True
 
     def finding_when_it_answers(self, node):

@@ -93,12 +93,16 @@ std::string fingerprint_of_log(const zookeeper::server_files& files) {
 }  // namespace
 
 std::string find_server_process(const fs::path& folder) {
+  std::string found;
   std::error_code failed;
   for (fs::directory_iterator at("/proc", failed), end; !failed && at != end; at.increment(failed)) {
     auto pid = at->path().filename().string();
-    if (pid.find_first_not_of("0123456789") == std::string::npos && serves_from(at->path(), folder)) return pid;
+    if (pid.find_first_not_of("0123456789") != std::string::npos || !serves_from(at->path(), folder)) continue;
+    // A wrapper such as `timeout` has the server's arguments too, but neither its ports nor its environment.
+    if (read_configuration_file(at->path() / "comm").text == "java\n") return pid;
+    found = std::move(pid);
   }
-  return {};
+  return found;
 }
 
 stopped_servers::stopped_servers(std::vector<zookeeper::server_files> servers) : servers_(std::move(servers)) {

@@ -19,6 +19,8 @@ class held_ports {
   static held_ports of_process(pid_t);
 
   bool contains(std::uint16_t port) const { return is_unknown_ || ports_.contains(port); }
+  /// Empty if this user cannot see them.
+  const std::set<std::uint16_t>& known() const { return ports_; }
 
  private:
   std::set<std::uint16_t> ports_;

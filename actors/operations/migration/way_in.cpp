@@ -24,8 +24,9 @@ void require_importable(const machine_state& now) {
   if (now.was_interrupted || now.node_zxid == 0) return;
   if (now.exported && now.node_zxid < now.exported->zxid) return;
   throw refused(now.node_dir + " has the data of a node, up to zxid " + to_hex(now.node_zxid) +
-                ", which may have writes that ZooKeeper's files lack. To keep that data, only start the node. To use "
-                "ZooKeeper's data instead, move that directory away, and run this command again");
+                ", which may have writes that ZooKeeper's files lack. To migrate ZooKeeper's data, move that "
+                "directory away, and run this command again. Keep the node's data only if it has ZooKeeper's znodes "
+                "from an earlier import: a node that was started by mistake has an empty tree");
 }
 
 void require_cancellable(const machine_state& now) {

@@ -84,21 +84,13 @@ TEST_CASE("only properties that a node honours or refuses affect it") {
     CHECK_FALSE(affects_node(name));
 }
 
-TEST_CASE("a unit depends on ZooKeeper's if it stops with it, or if it could start it") {
-  const machine_files machine;
-  machine.write("lib/kafka.service", "[Unit]\nRequires=network.target zookeeper.service\n");
-  machine.write("lib/solr.service", "[Unit]\nAfter=zookeeper.service\n#Requires=zookeeper.service\n");
-  const auto drop_in = machine.write("etc/solr.service.d/zk.conf", "[Unit]\nBindsTo = zookeeper.service\n");
-  machine.write("lib/nifi.service", "[Unit]\nWants=zookeeper.service\nRequires=my-zookeeper.service\n");
-  const auto dependents = machine.units().dependents_of("zookeeper.service", false);
-  REQUIRE(dependents.size() == 2);
-  CHECK(dependents[0].name == "kafka.service");
-  CHECK(dependents[1].file == drop_in);
-
-  machine.write("etc/kafka.service", "[Unit]\nRequires=network.target\n");
-  const auto others = machine.units().dependents_of("zookeeper.service", true);
-  REQUIRE(others.size() == 2);
-  CHECK(others[0].name == "nifi.service");
+TEST_CASE("the values in the JVM's own variables and argument files are exact") {
+  jvm_flags flags;
+  flags.add_exact_text("-Da=pa$$word '-Db=two words' -Dc=\"x#y\"", false);
+  flags.add_exact_text("# -Dcomment=1\r\n-Dd=\"say \\\"hi\\\"\" -De=1\r\n", true);
+  CHECK(flags.properties ==
+        property_map{{"a", "pa$$word"}, {"b", "two words"}, {"c", "x#y"}, {"d", "say \"hi\""}, {"e", "1"}});
+  CHECK(flags.computed.empty());
 }
 
 TEST_CASE("the copy of zoo.cfg that release 0.8 has made names ZooKeeper's directories") {

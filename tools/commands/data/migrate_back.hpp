@@ -7,6 +7,7 @@
 
 #include "actors/operations/migration/way_back.hpp"
 #include "tools/commands/data/migration_consent.hpp"
+#include "tools/migration/plan/unit_commands.hpp"
 
 namespace troupe::tools {
 
@@ -20,7 +21,7 @@ struct way_back_options {
   bool lists_nodes = false;           ///< by --server, which may leave some out
   zab::membership listed_members;     ///< in the zoo.cfg; empty: the command has none
   zab::membership present_members;    ///< in the node's data
-  std::string unit = "zookeeper.service";
+  migration::systemd_unit unit;
   bool is_in_place = false;
   bool cancels = false;
   bool swaps_at_once = false;

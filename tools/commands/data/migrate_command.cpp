@@ -22,8 +22,9 @@
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/data/migrate_back.hpp"
 #include "tools/commands/data/migrate_in.hpp"
-#include "tools/commands/data/migration_record.hpp"
 #include "tools/commands/data/zookeeper_directories.hpp"
+#include "tools/migration/machine/records.hpp"
+#include "tools/migration/machine/systemd.hpp"
 #include "tools/migration/status_text.hpp"
 #include "tools/migration/system_environment.hpp"
 
@@ -243,8 +244,8 @@ migration::remote_way_back way_back_of(const migrate_options& o) {
   return {migration::remote_nodes(std::move(options)), o.zookeeper.tls};
 }
 
-void warn_about_changed_copies(const migration_record& record) {
-  const auto changed = record.changed_copies();
+void warn_about_changed_copies(const migration::migration_record& record) {
+  const auto changed = migration::changed_copies(record);
   if (changed.empty()) return;
   complain(
       "ZooKeeper will use its own files, so old passwords and certificates may be valid again. Update its files "
@@ -254,8 +255,8 @@ void warn_about_changed_copies(const migration_record& record) {
 
 /// The node.conf that `troupe migrate in` writes says nothing about ZooKeeper, so its zoo.cfg or the record must.
 void use_replaced_server(const node_source& named, way_back_options& options) {
-  const auto record = migration_record::read();
-  if (record) options.unit = record->unit;
+  const auto record = migration::read_migration_record();
+  if (record) options.unit = migration::as_to_be_enabled(record->unit);
   if (record && !options.cancels) warn_about_changed_copies(*record);
   auto zoo_cfg = named.zoo_cfg;
   if (record && !std::filesystem::exists(zoo_cfg)) zoo_cfg = record->zoo_cfg;
@@ -290,7 +291,7 @@ int return_to_zookeeper(const migrate_options& o) {
     options.max_request_bytes = config.max_request_bytes;
     if (!node.zoo_cfg.empty()) {
       options.listed_members = config.membership();
-      options.unit = unit_files().unit_of(node.zoo_cfg);
+      options.unit.name = unit_files().unit_of(node.zoo_cfg);
     }
     if (with_migrated_configuration(node).config_file == service_paths::node_conf) use_replaced_server(node, options);
     if (!options.listed_members.members.empty()) {

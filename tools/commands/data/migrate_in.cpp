@@ -1,174 +1,60 @@
 #include "tools/commands/data/migrate_in.hpp"
 
-#include <unistd.h>
-
-#include <algorithm>
 #include <iostream>
 #include <memory>
+#include <utility>
 
-#include "actors/config/copied_zoo_cfg.hpp"
 #include "actors/config/service_paths.hpp"
-#include "actors/node/check/own_certificate.hpp"
-#include "actors/node/check/own_files.hpp"
 #include "base/text.hpp"
-#include "cluster/status/commands.hpp"
-#include "cluster/status/wording.hpp"
-#include "persistence/directory/pause.hpp"
 #include "persistence/directory/set_aside.hpp"
-#include "persistence/store/disk_space.hpp"
+#include "tools/commands/common/network_access.hpp"
+#include "tools/commands/common/node_source.hpp"
 #include "tools/commands/data/import_writing.hpp"
-#include "tools/commands/data/migrating_machine.hpp"
 #include "tools/commands/data/migration_consent.hpp"
-#include "tools/commands/data/service_setup.hpp"
-#include "tools/commands/data/way_in_text.hpp"
-#include "tools/commands/data/zookeeper_unit_text.hpp"
+#include "tools/migration/machine/inspect_server.hpp"
+#include "tools/migration/machine/install_service.hpp"
+#include "tools/migration/machine/migrating_machine.hpp"
+#include "tools/migration/machine/move_files.hpp"
+#include "tools/migration/machine/read_machine.hpp"
+#include "tools/migration/machine/records.hpp"
+#include "tools/migration/machine/systemd.hpp"
+#include "tools/migration/machine/try_start.hpp"
+#include "tools/migration/plan/plan_text.hpp"
 #include "tools/migration/stopped_servers.hpp"
 
 namespace troupe::tools {
 
 namespace {
 
-struct way_in_options : setup_request {
-  migration_consent consent;
+using migration::plan_kind;
+
+struct way_in_options {
+  migration::way_in_request request;
+  bool yes = false;
   bool cancels = false;
   bool leaves_service = false;
-  bool accepts_gaps = false;
 };
 
-/// On a migrated machine the file may be gone, or it may be the copy that release 0.8 has made.
-zookeeper_server find_zookeeper(const std::filesystem::path& given, bool has_service) {
-  const auto file = std::filesystem::absolute(given).lexically_normal();
-  if (has_service && file == service_paths::copied_zoo_cfg)
-    if (const auto copy = read_copied_zoo_cfg(file); copy && !copy->directories.empty())
-      return {copy->original, copy->directories};
-  if (const auto record = migration_record::read(); has_service && record && !std::filesystem::exists(file))
-    if (file == record->zoo_cfg || file == service_paths::copied_zoo_cfg) return {record->zoo_cfg, record->directories};
-  const auto found = load_zoo_cfg_ensemble(given);
-  // Options may cure the other errors.
-  if (found.directories.empty()) throw usage_error(joined(found.loaded.errors, "\n"));
-  return {file, found.directories};
+migration::way_in_request with_data_dir(migration::way_in_request request) {
+  migration::node_conf_draft draft;
+  draft.set_own(request.settings);
+  const auto folder = std::filesystem::absolute(request.zoo_cfg).parent_path();
+  if (const auto named = draft.string_of("data-dir"); !named.empty())
+    request.data_dir = (folder / named / "").lexically_normal().parent_path();
+  return request;
 }
 
-std::filesystem::path nearest_existing(std::filesystem::path path) {
-  while (!std::filesystem::exists(path)) path = path.parent_path();
-  return path;
+migration::service_flags flags_of_service() {
+  const auto source = local_node_source();
+  return {source.config_file, source.zoo_cfg, source.settings, source.definitions};
 }
 
-/// The commands follow the first line. They go to stdout, where no prefix keeps them from being pasted.
-void warn_about_dependents(const std::string& text) {
-  const auto end_of_warning = text.find('\n');
-  complain(text.substr(0, end_of_warning));
-  std::cout << text.substr(end_of_warning + 1) << std::endl;
-  complain("then start those units again, because systemd may have stopped them together with ZooKeeper");
-}
-
-class way_in_run {
- public:
-  explicit way_in_run(const way_in_options& options);
-
-  void migrate();
-  void cancel();
-
- private:
-  const node_config& config() const { return service_ ? service_->config() : own_config_; }
-  const node_placement& placement() const { return service_ ? service_->placement() : *own_placement_; }
-  std::filesystem::path find_node_dir() const;
-  void plan_own_placement();
-  void plan_node();
-  zookeeper::server_files files_to_import() const;
-  own_import read_own_files(const zookeeper::server_files&) const;
-  void require_space(const own_import&) const;
-  void print_plan() const;
-  void print_next_steps() const;
-  void change_service(const char* question, bool needs_stopped_node);
-  void report_migrated();
-  void revisit();
-
-  const way_in_options& o_;
-  zookeeper_server server_;
-  std::optional<service_setup> service_;
-  std::optional<migrating_machine> machine_;
-  // For a node that the operator starts.
-  node_config own_config_;
-  std::optional<node_placement> own_placement_;
-};
-
-way_in_run::way_in_run(const way_in_options& options) : o_(options) {
-  auto service = options.leaves_service ? std::nullopt : packaged_service::find();
-  server_ = find_zookeeper(options.source.zoo_cfg, service.has_value());
-  server_.inspect();
-  if (service) service_.emplace(std::move(*service), options, server_);
-  machine_.emplace(server_.directories, find_node_dir());
-}
-
-std::filesystem::path way_in_run::find_node_dir() const {
-  if (auto named = o_.data_dir(); !named.empty()) return named;
-  if (service_) return service_->present_dir();
-  auto beside = server_.directories.front() / "troupe";
-  if (std::filesystem::is_symlink(beside)) return without_links(beside);
-  if (!std::filesystem::is_regular_file(beside)) return beside;
-  if (const auto source = with_migrated_configuration(o_.source); source.zoo_cfg.empty())
-    return config_of(source).data_dir;
-  throw usage_error(beside.string() +
-                    ": says that Troupe's service has replaced this server, but its configuration cannot be read. Run "
-                    "this command as root. If the package is purged, delete that file");
-}
-
-void way_in_run::plan_own_placement() {
-  // The node usually runs as ZooKeeper's user, so the owner of a folder says nothing.
-  own_placement_.emplace(zookeeper_folders(server_.zoo_cfg, server_.directories, std::nullopt), machine_->node_dir(),
-                         false);
-  if (!o_.log_dir.empty()) own_placement_->choose_log_dir(o_.log_dir);
-}
-
-void way_in_run::plan_node() {
-  if (service_) {
-    if (persistence::is_used_by_node(service_paths::home))
-      throw usage_error("the service runs already, with other data: stop it first");
-    service_->plan_from_zookeeper(machine_->node_dir());
-  } else {
-    auto zookeeper = load_for_migration(o_.source.zoo_cfg, o_.source.settings, o_.source.definitions);
-    for (const auto& remark : zookeeper.remarks) complain(remark);
-    own_config_ = std::move(zookeeper.loaded.config);
-    plan_own_placement();
-    if (const auto obstacles = actors::unusable_files(config()); !obstacles.empty())
-      throw usage_error("the node could not start:\n" + joined(obstacles, "\n"));
-  }
-  if (const auto mismatch = actors::peer_certificate_mismatch(config()); !mismatch.empty())
-    throw usage_error(
-        "the other nodes would refuse this one: " + mismatch +
-        ". Unlike ZooKeeper, a node does not look up the name of an address. On all machines, write the "
-        "certificates' names into the server lines of zoo.cfg; ZooKeeper needs no restart for this "
-        "migration. Or add --set=peer-tls-verify-names=false, which admits every certificate of the CA as a peer");
-}
-
-zookeeper::server_files way_in_run::files_to_import() const {
-  // A dry run may find the fence of an interrupted run.
-  const auto folder_in = [](const std::filesystem::path& directory) {
-    const auto fence = zookeeper::read_fence(directory);
-    return fence ? fence->kept : directory / "version-2";
-  };
-  const auto folder = folder_in(machine_->data_dir());
-  const auto log = folder_in(machine_->log_dir());
-  for (const auto& needed : {folder, log})
-    if (!std::filesystem::is_directory(needed))
-      throw usage_error(needed.string() +
-                        ": does not exist, so ZooKeeper has not run with this zoo.cfg, or its disk is not mounted");
-  const auto is_log = [](const std::filesystem::directory_entry& file) {
-    return zookeeper::number_of(file.path().filename().string(), "log.").has_value();
-  };
-  // A server has no transaction log until the first write after an export, or after its first copy of the leader's data.
-  const bool has_log =
-      std::any_of(std::filesystem::directory_iterator(log), std::filesystem::directory_iterator(), is_log);
-  return {folder, log, !has_log, o_.accepts_gaps};
-}
-
-own_import way_in_run::read_own_files(const zookeeper::server_files& files) const {
-  own_import data;
-  data.has_other_voters = !config().membership().quorum({config().id});
+migration::own_import read_own_files(const zookeeper::server_files& files, const node_config& config, bool prints) {
+  migration::own_import data;
+  data.has_other_voters = !config.membership().quorum({config.id});
   zookeeper::server_state read;
   if (!files.without_log || zookeeper::holds_zookeeper(files.data))
-    read = while_showing("reading " + machine_->data_dir().string(), [&] { return zookeeper::read_server(files); });
+    read = while_showing("reading " + files.data.string(), [&] { return zookeeper::read_server(files); });
   const auto stored = zookeeper::read_epochs(files.data);
   if (read.tree.zxid == 0) {
     if (!data.has_other_voters)
@@ -186,185 +72,208 @@ own_import way_in_run::read_own_files(const zookeeper::server_files& files) cons
                       ": has the files of a standalone server, but zoo.cfg lists an ensemble; use `troupe import`");
   if (files.without_log)
     read.warnings.push_back(files.log.string() + ": has no transaction log, so only the snapshot is read");
-  auto converted = with_progress(
-      "converting", [&](const persistence::progress& told) { return zookeeper::to_checkpoint(read.tree, told); });
-  print_import_source(read, converted);
+  auto converted = with_progress("converting", [&](const persistence::progress& on_progress) {
+    return zookeeper::to_checkpoint(read.tree, on_progress);
+  });
+  if (prints) print_import_source(read, converted);
   data.epochs = migration::inherit_epochs(stored, read.tree.zxid);
   data.checkpoint = std::move(converted.checkpoint);
   return data;
 }
 
-void way_in_run::require_space(const own_import& data) const {
-  std::uint64_t checkpoint_bytes = 0;
-  for (const auto& row : data.checkpoint.entries) checkpoint_bytes += row.value.size();
-  const auto directory = nearest_existing(placement().data_dir());
-  const auto free_bytes = persistence::measure_volume(directory).free_bytes;
-  auto after_import = health::volumes::single(free_bytes - std::min(free_bytes, checkpoint_bytes));
-  after_import.checkpoint_file_bytes = checkpoint_bytes;
-  const auto allowed = health::disk_budget(config().min_free_bytes).decide({.on = after_import});
-  if (allowed.level == health::state::ok) return;
-  const auto text = directory.string() + ": has " + status::size_text(free_bytes) + " free, but the node needs " +
-                    status::size_text(allowed.shortage.volume_bytes) +
-                    "; free some space, or choose another disk with --set=data-dir=DIR";
-  // The leader's checkpoint may arrive beside the imported one.
-  const bool lacks_room_for_copy = allowed.shortage.cause == health::disk_shortage::kind::no_room_for_copy;
-  if (allowed.level == health::state::critical || lacks_room_for_copy) throw usage_error(text);
-  complain(text);
+/// Reads the machine, computes the plan, tries it, prints it, asks, and applies it.
+class way_in_run {
+ public:
+  explicit way_in_run(const way_in_options& options)
+      : request_(with_data_dir(options.request)),
+        consent_{request_.is_dry_run, options.yes},
+        machine_(migration::read_machine(request_, flags_of_service(), !options.leaves_service)),
+        lookups_(machine_),
+        files_(server().directories, request_.data_dir.empty() ? machine_.present_dir : request_.data_dir, std::cout) {}
+
+  void migrate();
+  void cancel();
+
+ private:
+  const migration::zookeeper_server& server() const { return machine_.zookeeper; }
+  migration::plan_input input() const { return {request_, machine_, lookups_}; }
+  void survey_data();
+  void record_server() const;
+  void try_plan();
+  void read_data();
+  void confirm_stopped() const;
+  void stop_units();
+  void apply();
+  void swap_services();
+  void print_next_steps() const;
+
+  const migration::way_in_request request_;
+  const migration_consent consent_;
+  migration::machine_facts machine_;
+  const migration::local_lookups lookups_;
+  migration::migrating_machine files_;
+  migration::migration_plan plan_;
+  migration::own_import data_;
+  std::optional<migration::stopped_servers>
+      watched_;  ///< the files from which `data_` was read, once ZooKeeper is stopped
+};
+
+void way_in_run::survey_data() {
+  machine_.data.node_dir = files_.node_dir().string();
+  if (machine_.names_former_zoo_cfg) return;
+  files_.require_fenceable();
+  if (!request_.is_dry_run) files_.lock();
+  machine_.data = files_.survey_zookeeper();
+  if (migration::is_migrated(machine_.data) || machine_.node_runs) return;
+  record_server();
+  machine_.data = files_.survey();
+  machine_.zookeeper.dependencies = migration::dependencies_on(server().unit);
 }
 
-void way_in_run::print_plan() const {
-  std::cout << "The plan:\n"
-            << "  - Import these files into " << placement().data_dir().string() << ".\n"
-            << "  - Rename " << (machine_->data_dir() / "version-2").string()
-            << ", and put a file in its place, so that ZooKeeper cannot start here.\n";
-  if (service_)
-    service_->print_plan();
-  else
-    placement().print_moves();
-  std::cout << "Before you migrate:\n"
-            << "  - Replace any job that copies the data with tar or rsync by the key `backup`. Such a copy of a "
-               "running node may not start.\n";
-  if (service_)
-    service_->print_losses();
-  else
-    print_advice_for_own_start(server_, o_.source, config());
-  print_unmatched_ports(server_, config());
-  // The advice names an option. A container's entry point gets no advice, because its user cannot add options.
-  if (service_ || o_.consent.is_dry_run) placement().print_disk_advice(machine_->data_dir(), machine_->log_dir());
+/// A script may stop ZooKeeper and go on although this run has failed, so the record is written before any refusal.
+void way_in_run::record_server() const {
+  if (machine_.service && server().process != 0) migration::write_server_record(server());
+}
+
+void way_in_run::confirm_stopped() const {
+  if (const auto pid = migration::find_server_process(files_.data_dir() / "version-2"); !pid.empty())
+    throw migration::still_running("process " + pid + " is a ZooKeeper server with this dataDir");
+  if (watched_) watched_->confirm({});
+}
+
+/// While ZooKeeper runs, this only shows that its files can be imported.
+void way_in_run::read_data() {
+  const bool is_final = !request_.is_dry_run && !(request_.swaps_services && server().process != 0);
+  if (is_final && files_.survey_zookeeper().fence) {
+    files_.lift_fences();
+    std::cout << "An earlier run was interrupted, so this one begins again.\n";
+  }
+  const auto files = files_.files_to_import(request_.accepts_gaps);
+  if (is_final) confirm_stopped();
+  if (is_final && !files.without_log) watched_.emplace(std::vector{files});
+  data_ = {};  // Two copies of a large tree may not fit into memory.
+  data_ = read_own_files(files, plan_.config, is_final || request_.is_dry_run);
+}
+
+void way_in_run::try_plan() {
+  if (plan_.kind == plan_kind::nothing || plan_.kind == plan_kind::move_log) return;
+  const bool imports = plan_.kind == plan_kind::import_data;
+  if (imports && !request_.is_dry_run && !request_.swaps_services) {
+    confirm_stopped();
+    // Troupe's service would otherwise take the free port during the checks.
+    if (consent_.yes) stop_units();
+  }
+  if (imports && server().process != 0) {
+    machine_.zookeeper.seen->anonymous = migration::try_anonymous_client(port_of(plan_.config, {}));
+    record_server();
+  }
+  migration::judge_access(plan_, input());
+  migration::judge_start(plan_, migration::try_start(plan_, input()));
+  if (!imports) return;
+  if (!machine_.data.was_interrupted) persistence::require_replaceable(machine_.data.node_dir);
+  read_data();
+  std::uint64_t bytes = 0;
+  for (const auto& row : data_.checkpoint.entries) bytes += row.value.size();
+  migration::require_space(input(), plan_.config, plan_.placement.data_dir, bytes, plan_.warnings);
+}
+
+void way_in_run::stop_units() {
+  for (const auto& command : std::exchange(plan_.stop_commands, {})) migration::run_systemctl(command);
+}
+
+void way_in_run::apply() {
+  const bool imports = plan_.kind == plan_kind::import_data;
+  const auto& placed = plan_.placement;
+  if (plan_.service)
+    migration::install_service(*plan_.service, placed, machine_.service->user, std::cout);
+  else if (placed.changes_anything())
+    migration::move_node_files(placed, imports ? files_.data_dir() : placed.present_dir, false, std::cout);
+  if (plan_.service && !imports) std::cout << "The service now uses " << service_paths::node_conf << ".\n";
+  if (imports) {
+    files_.use_node_dir(placed.data_dir);
+    // While the bar exists, a signal makes the import remove its partial results.
+    const auto kept = with_progress("writing", [&](progress_bar& bar) {
+      const auto write = [&](const persistence::founding& how) { write_imported_files(how, data_.checkpoint, bar); };
+      return files_.take_over(data_, write, [&] { confirm_stopped(); });
+    });
+    std::cout << "This machine is migrated. ZooKeeper's files are kept in " << kept.string() << "." << std::endl;
+  }
+  if (plan_.starts_node) migration::run_systemctl({"enable", "--now", "troupe.service"});
+}
+
+void way_in_run::swap_services() try {
+  const bool was_running = server().process != 0;
+  if (was_running) machine_.zookeeper.seen->is_of_swap = true;
+  record_server();
+  std::cout << "Stopping " << server().unit.name << "." << std::endl;
+  stop_units();
+  migration::await_server_exit(server());
+  machine_.zookeeper.process = 0;
+  if (was_running) read_data();
+  apply();
+} catch (const std::exception& e) {
+  const auto now = files_.survey_zookeeper();
+  throw std::runtime_error(e.what() + ("\n" + migration::recovery_text(input(), now.fence || now.was_interrupted)));
 }
 
 void way_in_run::print_next_steps() const {
-  std::cout << (service_ ? "Next: systemctl enable --now troupe\n" : "Next: start the node with the same options.\n");
-  if (load_zoo_cfg_ensemble(server_.zoo_cfg).loaded.config.members.size() > 1)
+  if (plan_.kind == plan_kind::move_log) return;
+  if (plan_.service && machine_.node_runs)
+    std::cout << "Next, on one machine at a time: systemctl restart troupe\n";
+  else if (plan_.starts_node)
+    std::cout << "The node runs as troupe.service.\n";
+  else
+    std::cout << (machine_.service ? "Next: systemctl enable --now troupe\n"
+                                   : "Next: start the node with the same options.\n");
+  const bool may_lack_quorum = plan_.kind == plan_kind::import_data || plan_.kind == plan_kind::nothing;
+  if (may_lack_quorum && load_zoo_cfg_ensemble(server().zoo_cfg).loaded.config.members.size() > 1)
     std::cout << "The nodes serve once a majority of the voters has migrated. `troupe status` lists the missing "
                  "machines.\n";
 }
 
-void way_in_run::change_service(const char* question, bool needs_stopped_node) {
-  std::cout << "The plan:\n";
-  service_->print_plan();
-  service_->print_losses();
-  if (placement().changes_anything()) placement().print_disk_advice(machine_->data_dir(), machine_->log_dir());
-  const bool is_running = persistence::is_used_by_node(service_->present_dir());
-  if (is_running && needs_stopped_node && !o_.consent.is_dry_run)
-    throw usage_error(
-        "nothing was changed, because the node runs. Stop it first, on one machine at a time: systemctl stop troupe");
-  if (!o_.consent.ask(question)) return;
-  service_->install();
-  std::cout << "The service now uses " << service_paths::node_conf << ".\n"
-            << (is_running ? "Next, on one machine at a time: systemctl restart troupe\n"
-                           : "Next: systemctl enable --now troupe\n");
-}
-
-void way_in_run::report_migrated() {
-  std::cout << "This machine is migrated already, so nothing was changed.\n";
-  if (!persistence::read_directory(machine_->node_dir()).has_files_of_a_node())
-    complain(machine_->node_dir().string() + " has no data: the node copies it from its peers, or needs a restore");
-  if (service_ && service_->uses_copied_zoo_cfg())
-    complain("release 0.8 has set up its service; `troupe status` names what is unsafe about that, and the remedy");
-  if (!service_ && !(o_.source.definitions.empty() && o_.source.settings.empty()))
-    complain("without the service, --set and -D take effect only if you give them to `troupe node`");
-  print_next_steps();
-}
-
-void way_in_run::revisit() {
-  if (!service_) {
-    plan_own_placement();
-    if (!placement().changes_anything()) return report_migrated();
-    std::cout << "This machine is migrated already. The plan:\n";
-    placement().print_moves();
-    if (o_.consent.ask("Move the transaction log now?")) own_placement_->apply(machine_->node_dir());
-  } else if (service_->uses_copied_zoo_cfg()) {
-    if (!service_->has_new_options() && o_.source.zoo_cfg != service_paths::copied_zoo_cfg) return report_migrated();
-    service_->plan_from_copied_zoo_cfg();
-    change_service("Convert the service now?", true);
-  } else if (service_->would_start_empty()) {
-    // Purging the package resets the service, which would then serve an empty tree at ZooKeeper's port.
-    std::cout << "This machine is migrated already, but the service is not set up for it.\n";
-    plan_node();
-    change_service("Set up the service now?", true);
-    if (!persistence::read_directory(machine_->node_dir()).has_files_of_a_node())
-      complain(machine_->node_dir().string() + " has no data: the node copies it from its peers, or needs a restore");
-  } else if (service_->has_new_options()) {
-    std::cout << "This machine is already migrated. These options change its setup.\n";
-    service_->plan_amendment();
-    change_service("Apply them now?", placement().changes_anything());
-  } else {
-    report_migrated();
-  }
-}
-
 void way_in_run::migrate() {
-  // The file that was named is the service's own, or has gone with ZooKeeper's package.
-  if (std::error_code missing; service_ && !std::filesystem::equivalent(o_.source.zoo_cfg, server_.zoo_cfg, missing))
-    return revisit();
-  machine_->require_fenceable();
-  if (!o_.consent.is_dry_run) machine_->lock();
-  if (migration::is_migrated(machine_->survey_zookeeper())) return revisit();
-  if (service_ && server_.is_running) server_.remember();
-  const auto now = machine_->survey();
-  migration::require_importable(now);
-  if (!now.was_interrupted) persistence::require_replaceable(machine_->node_dir());
-  plan_node();
-  if (now.fence && !o_.consent.is_dry_run) {
-    machine_->lift_fences();
-    std::cout << "An earlier run was interrupted, so this one begins again.\n";
-  }
-
-  const auto files = files_to_import();
-  std::optional<migration::stopped_servers> stopped;
-  const auto confirm_stopped = [&] {
-    if (const auto pid = migration::find_server_process(files.data); !pid.empty())
-      throw migration::still_running("process " + pid + " is a ZooKeeper server with this dataDir");
-    if (stopped) stopped->confirm({});
-  };
-  if (!o_.consent.is_dry_run) confirm_stopped();
-  if (!o_.consent.is_dry_run && !files.without_log) stopped.emplace(std::vector{files});
-  const auto data = read_own_files(files);
-  require_space(data);
-  print_plan();
-  // After the dry run ZooKeeper is stopped, and a refusal would only prolong the outage.
-  const auto dependents = dependent_units_text(server_.unit);
-  if (service_ && o_.consent.is_dry_run && !dependents.empty()) throw usage_error(dependents);
-  if (!dependents.empty()) warn_about_dependents(dependents);
-  if (!o_.consent.ask("Migrate this machine now?")) {
-    if (service_) print_migration_line(server_, o_);
+  survey_data();
+  plan_ = migration::plan_migration(input());
+  try_plan();
+  complain(joined(plan_.warnings, "\n"));
+  std::cout << migration::plan_text(plan_) << std::flush;
+  if (!plan_.obstacles.empty()) throw usage_error(joined(plan_.obstacles, "\n"));
+  const bool imports = plan_.kind == plan_kind::import_data;
+  if (plan_.kind == plan_kind::nothing && request_.is_dry_run) return;
+  if (plan_.kind != plan_kind::nothing && !consent_.ask(migration::question_for(plan_.kind))) {
+    if (imports && plan_.service) std::cout << migration::migration_line_text(input()) << "\n";
     return;
   }
-
-  if (service_)
-    service_->install();
-  else if (placement().changes_anything())
-    own_placement_->apply(machine_->data_dir());
-  machine_->use_node_dir(placement().data_dir());
-  const auto kept = machine_->take_over(data, confirm_stopped);
-  std::cout << "This machine is migrated. ZooKeeper's files are kept in " << kept.string() << ".\n";
+  if (imports && request_.swaps_services) {
+    swap_services();
+  } else {
+    stop_units();
+    apply();
+  }
   print_next_steps();
 }
 
 void way_in_run::cancel() {
-  if (!o_.consent.is_dry_run) machine_->lock();
-  const auto found = machine_->survey_zookeeper();
+  if (!request_.is_dry_run) files_.lock();
+  const auto found = files_.survey_zookeeper();
   if (!found.fence && !found.was_interrupted) {
     std::cout << "This machine is not migrated, so nothing was changed.\n";
     return;
   }
   try {
-    migration::require_cancellable(machine_->survey());
+    migration::require_cancellable(files_.survey());
   } catch (const migration::refused& e) {
     throw usage_error(e.what() + std::string("\nThis node is stopped, and the quorum may need it. Start it again") +
-                      (service_ ? ": systemctl enable --now troupe" : ""));
+                      (machine_.service ? ": systemctl enable --now troupe" : ""));
   }
   std::cout
       << "This node has taken part in no election. The plan: set its data aside, and put ZooKeeper's files back.\n";
-  if (!o_.consent.ask("Cancel the migration of this machine?")) return;
-  machine_->cancel();
-  // This file says that the service has replaced the server, and leads commands to its node.conf.
-  if (const auto marker = machine_->data_dir() / "troupe"; std::filesystem::is_regular_file(marker))
-    std::filesystem::remove(marker);
+  if (!consent_.ask("Cancel the migration of this machine?")) return;
+  files_.cancel();
   std::cout << "ZooKeeper can start on this machine again. It serves only with a majority of its voters, so cancel on "
                "the other migrated machines too.\n";
-  if (service_) std::cout << "Next: " << start_zookeeper_line(server_.unit) << "\n";
+  if (machine_.service)
+    std::cout << "Next: " << migration::start_zookeeper_line(migration::as_to_be_enabled(server().unit)) << "\n";
 }
 
 int migrate_in(const way_in_options& o) try {
@@ -378,36 +287,40 @@ int migrate_in(const way_in_options& o) try {
   throw usage_error(e.what());
 } catch (const migration::still_running& e) {
   throw usage_error(std::string("ZooKeeper still runs: ") + e.what() +
-                    ". Stop it on this machine first. Only --dry-run works beside it");
+                    ". Add --swap-services, or stop it on this machine first");
 }
 
 }  // namespace
 
 run_command add_migrate_in(CLI::App& migrate) {
   auto o = std::make_shared<way_in_options>();
-  auto* command =
-      migrate.add_subcommand("in",
-                             "Replaces this machine's stopped ZooKeeper server: imports its files, keeps it from\n"
-                             "starting, and sets up the packaged service. Run it on each machine in turn.");
-  command->add_option("--zoo-cfg", o->source.zoo_cfg, "ZooKeeper's configuration")->type_name("FILE")->required();
-  command->add_option("--set", o->source.settings, "a key of the node, such as data-dir=DIR; repeatable")
+  auto& request = o->request;
+  auto* command = migrate.add_subcommand("in",
+                                         "Replaces this machine's ZooKeeper server: imports its files, keeps it from\n"
+                                         "starting, and sets up the packaged service. Run it on each machine in turn.");
+  command->add_option("--zoo-cfg", request.zoo_cfg, "ZooKeeper's configuration")->type_name("FILE")->required();
+  auto* swaps = command->add_flag("--swap-services", request.swaps_services,
+                                  "checks the running server, stops its unit, and starts the node after the import.\n"
+                                  "Without it, you stop ZooKeeper first, and start the node afterwards.");
+  command->add_option("--set", request.settings, "a key of the node, such as data-dir=DIR; repeatable")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
   command
-      ->add_option("-D,--property", o->source.definitions,
+      ->add_option("-D,--property", request.definitions,
                    "a system property; repeatable. It overrides those of the running server or its unit")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);
-  command->add_option("--log-dir", o->log_dir, "a new folder for the transaction log, on a disk of its own")
+  command->add_option("--log-dir", request.log_dir, "a new folder for the transaction log, on a disk of its own")
       ->type_name("DIR");
-  command->add_flag("--no-service", o->leaves_service,
-                    "leaves the packaged service alone; you start the node yourself");
-  command->add_flag("--accept-gaps", o->accepts_gaps, "imports although transactions may be missing");
-  command->add_flag("--cancel", o->cancels, "lets ZooKeeper start again, unless this node may have served");
+  command->add_flag("--no-service", o->leaves_service, "leaves the packaged service alone; you start the node yourself")
+      ->excludes(swaps);
+  command->add_flag("--accept-gaps", request.accepts_gaps, "imports although transactions may be missing");
+  command->add_flag("--cancel", o->cancels, "lets ZooKeeper start again, unless this node may have served")
+      ->excludes(swaps);
   command->add_flag(
-      "--dry-run", o->consent.is_dry_run,
+      "--dry-run", request.is_dry_run,
       "makes the checks, prints the plan, and changes nothing.\nIt records ZooKeeper's flags in /var/cache/troupe.");
-  command->add_flag("--yes", o->consent.yes, "does not ask for confirmation");
+  command->add_flag("--yes", o->yes, "does not ask for confirmation");
   return [o] { return migrate_in(*o); };
 }
 

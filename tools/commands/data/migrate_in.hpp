@@ -1,5 +1,5 @@
 #pragma once
-/// `troupe migrate in`: what it checks, prints and asks. The decisions are in actors/operations/migration/way_in.hpp.
+/// `troupe migrate in`: its options, and the order of its steps. tools/migration has the plan and the I/O.
 
 #include <CLI/CLI.hpp>
 

@@ -8,7 +8,6 @@
 #include "cluster/status/commands.hpp"
 #include "persistence/zookeeper/snapshot.hpp"
 #include "tools/commands/common/common_options.hpp"
-#include "tools/commands/data/zookeeper_unit_text.hpp"
 
 namespace troupe::tools {
 
@@ -71,7 +70,7 @@ void print_in_place_plan(const commit::way_back_answer& now, const way_back_opti
   print_size_warning(o);
 }
 
-void print_in_place_steps(bool is_standalone, const std::string& unit) {
+void print_in_place_steps(bool is_standalone, const migration::systemd_unit& unit) {
   if (!is_standalone)
     std::cout << "Next: run this command " << on_every_other() << ", and check that each reports this export.\n"
               << "A majority of servers without it would serve ZooKeeper's old data.\nThen ";
@@ -80,7 +79,7 @@ void print_in_place_steps(bool is_standalone, const std::string& unit) {
   switch (current_platform()) {
     case platform_kind::machine:
       std::cout << "replace every node with ZooKeeper:\n"
-                << "  systemctl disable --now troupe && " << start_zookeeper_line(unit) << "\n";
+                << "  systemctl disable --now troupe && " << migration::start_zookeeper_line(unit) << "\n";
       break;
     case platform_kind::container:
       std::cout << "put ZooKeeper's image back, with the same volumes. With Compose, edit its file and run:\n"
@@ -122,8 +121,8 @@ void print_start_commands(const std::filesystem::path& into, const std::string& 
     std::cout << "  rsync -a --chown=zookeeper: " << status::shell_word((into / "version-2").string()) << " "
               << status::shell_word(server.text().substr(0, server.text().rfind(':')) + ":/var/lib/zookeeper/") << "\n";
   for (const auto& server : ports)
-    std::cout << "  ssh " << status::shell_word(server.host) << " '" << start_zookeeper_line("zookeeper.service")
-              << "'\n";
+    std::cout << "  ssh " << status::shell_word(server.host) << " '"
+              << migration::start_zookeeper_line({}) << "'\n";
 }
 
 }  // namespace troupe::tools

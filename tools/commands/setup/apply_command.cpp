@@ -12,6 +12,7 @@
 #include "actors/kerberos/environment.hpp"
 #include "actors/node/check/restart_check.hpp"
 #include "base/printable.hpp"
+#include "base/programs.hpp"
 #include "base/text.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "tools/commands/commands.hpp"
@@ -22,7 +23,6 @@
 #include "tools/commands/setup/init_directory.hpp"
 #include "tools/commands/setup/machine_files.hpp"
 #include "tools/commands/setup/machine_service.hpp"
-#include "tools/commands/setup/programs.hpp"
 
 namespace troupe::tools::setup {
 

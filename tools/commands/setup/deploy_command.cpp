@@ -8,6 +8,7 @@
 
 #include "base/child_process.hpp"
 #include "base/printable.hpp"
+#include "base/programs.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "tools/commands/commands.hpp"
@@ -15,7 +16,6 @@
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
-#include "tools/commands/setup/programs.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/deployment/deploy_plan.hpp"
 

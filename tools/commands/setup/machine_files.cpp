@@ -13,6 +13,7 @@
 #include "actors/config/service_paths.hpp"
 #include "base/clock.hpp"
 #include "base/plain_text.hpp"
+#include "base/programs.hpp"
 #include "base/secret_file.hpp"
 #include "base/text.hpp"
 #include "persistence/store/new_file.hpp"
@@ -21,7 +22,6 @@
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
 #include "tools/commands/setup/init_plan.hpp"
-#include "tools/commands/setup/programs.hpp"
 
 namespace troupe::tools::setup {
 

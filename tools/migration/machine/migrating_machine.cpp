@@ -1,18 +1,16 @@
-#include "tools/commands/data/migrating_machine.hpp"
+#include "tools/migration/machine/migrating_machine.hpp"
 
 #include <unistd.h>
 
-#include <iostream>
+#include <algorithm>
 
 #include "persistence/directory/data_directory.hpp"
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "persistence/directory/stopped_directory.hpp"
 #include "persistence/store/moving.hpp"
-#include "tools/commands/commands.hpp"
-#include "tools/commands/data/import_writing.hpp"
 
-namespace troupe::tools {
+namespace troupe::migration {
 
 namespace {
 
@@ -20,8 +18,12 @@ constexpr auto migration_marker = "migrate-in";
 
 }  // namespace
 
-migrating_machine::migrating_machine(std::vector<std::filesystem::path> zookeeper_dirs, std::filesystem::path node_dir)
-    : zookeeper_dirs_(std::move(zookeeper_dirs)), node_dir_(std::move(node_dir)), folders_(data_dir(), log_dir()) {}
+migrating_machine::migrating_machine(std::vector<std::filesystem::path> zookeeper_dirs, std::filesystem::path node_dir,
+                                     std::ostream& report)
+    : zookeeper_dirs_(std::move(zookeeper_dirs)),
+      node_dir_(std::move(node_dir)),
+      folders_(data_dir(), log_dir()),
+      report_(report) {}
 
 void migrating_machine::lock() {
   folders_.lock();
@@ -32,10 +34,10 @@ void migrating_machine::require_fenceable() const {
   for (const auto& directory : zookeeper_dirs_) {
     const auto folder = directory / "version-2";
     if (::access(directory.c_str(), W_OK | X_OK) != 0)
-      throw usage_error(directory.string() +
-                        ": is missing or not writable; mount it, and run this command as root, or as its owner");
+      throw refused(directory.string() +
+                    ": is missing or not writable; mount it, and run this command as root, or as its owner");
     if (std::filesystem::is_symlink(folder) || persistence::stays_in_place(folder))
-      throw usage_error(folder.string() + ": is a link or a mount point, and cannot be renamed; use `troupe import`");
+      throw refused(folder.string() + ": is a link or a mount point, and cannot be renamed; use `troupe import`");
   }
 }
 
@@ -51,8 +53,8 @@ void migrating_machine::lift_fences() const {
   zookeeper::lift_fence(data_dir());
 }
 
-migration::machine_state migrating_machine::survey_zookeeper() const {
-  migration::machine_state now;
+machine_state migrating_machine::survey_zookeeper() const {
+  machine_state now;
   now.zookeeper_dir = data_dir().string();
   now.node_dir = node_dir_.string();
   now.fence = zookeeper::read_fence(data_dir());
@@ -64,7 +66,7 @@ migration::machine_state migrating_machine::survey_zookeeper() const {
   return now;
 }
 
-migration::machine_state migrating_machine::survey() const {
+machine_state migrating_machine::survey() const {
   auto now = survey_zookeeper();
   if (now.was_interrupted || !persistence::read_directory(node_dir_).has_log) return now;
   const persistence::stopped_directory data(node_dir_);
@@ -73,13 +75,34 @@ migration::machine_state migrating_machine::survey() const {
   return now;
 }
 
-void migrating_machine::set_node_data_aside() const {
-  const auto aside = persistence::replace_data(node_dir_, [](const std::filesystem::path&) {});
-  if (!aside.empty()) std::cout << "The node's earlier files are in " << aside.string() << ".\n";
+zookeeper::server_files migrating_machine::files_to_import(bool accepts_gaps) const {
+  const auto folder_in = [](const std::filesystem::path& directory) {
+    const auto fence = zookeeper::read_fence(directory);
+    auto folder = fence ? fence->kept : directory / "version-2";
+    if (!std::filesystem::is_directory(folder))
+      throw refused(folder.string() +
+                    ": does not exist, so ZooKeeper has not run with this zoo.cfg, or its disk is not mounted");
+    return folder;
+  };
+  const auto folder = folder_in(data_dir());
+  const auto log = folder_in(log_dir());
+  const auto is_log = [](const std::filesystem::directory_entry& file) {
+    return zookeeper::number_of(file.path().filename().string(), "log.").has_value();
+  };
+  // A server has no transaction log until the first write after an export, or after its first copy of the leader's data.
+  const bool has_log =
+      std::any_of(std::filesystem::directory_iterator(log), std::filesystem::directory_iterator(), is_log);
+  return {folder, log, !has_log, accepts_gaps};
 }
 
-std::filesystem::path migrating_machine::take_over(const own_import& data,
-                                                   const std::function<void()>& confirm_stopped) const {
+void migrating_machine::set_node_data_aside() const {
+  const auto aside = persistence::replace_data(node_dir_, [](const std::filesystem::path&) {});
+  if (!aside.empty()) report_ << "The node's earlier files are in " << aside.string() << ".\n";
+}
+
+std::filesystem::path migrating_machine::take_over(
+    const own_import& data, const std::function<void(const persistence::founding&)>& write_stores,
+    const std::function<void()>& confirm_stopped) const {
   const auto zxid = data.checkpoint.zxid;
   set_node_data_aside();
   if (zxid == 0) {
@@ -88,11 +111,9 @@ std::filesystem::path migrating_machine::take_over(const own_import& data,
   }
   auto& disk = persistence::system_volume();
   std::filesystem::path kept;
-  progress_bar bar("writing");
   const auto write = [&](const std::filesystem::path& staged) {
     disk.replace(staged / migration_marker, "");
-    write_imported_files({{.directory = staged}, data.epochs.current, false, data.epochs.accepted}, data.checkpoint,
-                         bar);
+    write_stores({{.directory = staged}, data.epochs.current, false, data.epochs.accepted});
     if (data.has_other_voters) persistence::write_origin(staged, {.is_migrated = true}, disk);
     // The node refuses to start if somebody puts ZooKeeper's folder back, and ZooKeeper then writes.
     disk.replace(staged / persistence::zookeeper_zxid_file, std::to_string(folders_.newest_log()));
@@ -115,7 +136,7 @@ void migrating_machine::cancel() const {
   {
     // This keeps the node from starting between the check and the marker.
     const auto reading = persistence::lock_for_reading(node_dir_);
-    migration::require_cancellable(survey());
+    require_cancellable(survey());
     if (disk.has_directory(node_dir_)) {
       disk.make_owned_directory(node_dir_ / "staged");
       disk.replace(node_dir_ / "staged" / migration_marker, "");
@@ -124,6 +145,9 @@ void migrating_machine::cancel() const {
   }
   lift_fences();
   set_node_data_aside();
+  // This file says that the service has replaced the server, and leads commands to its node.conf.
+  if (const auto marker = data_dir() / "troupe"; std::filesystem::is_regular_file(marker))
+    std::filesystem::remove(marker);
 }
 
-}  // namespace troupe::tools
+}  // namespace troupe::migration

@@ -1,4 +1,4 @@
-#include "tools/commands/setup/programs.hpp"
+#include "base/programs.hpp"
 
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -10,17 +10,16 @@
 #include "base/child_process.hpp"
 #include "base/text.hpp"
 #include "base/unique_fd.hpp"
-#include "persistence/store/file_io.hpp"
 
-namespace troupe::tools::setup {
+namespace troupe {
 
 namespace {
 
 /// Unlike a pipe, a file in memory never blocks. Unlike a temporary file, it leaves no secret on a disk.
 unique_fd memory_file(const std::string& content) {
   unique_fd file(::memfd_create("troupe-program", MFD_CLOEXEC));
-  if (file.get() < 0) throw std::system_error(errno, std::generic_category(), "cannot create a file in memory");
-  persistence::write_at(file, "the input of a program", content, 0);
+  if (file.get() < 0 || ::pwrite(file.get(), content.data(), content.size(), 0) != std::ssize(content))
+    throw std::system_error(errno, std::generic_category(), "cannot create a file in memory");
   return file;
 }
 
@@ -36,8 +35,9 @@ program_result run_program(const std::vector<std::string>& words, const std::opt
   program_result result;
   if (::waitpid(spawn_process(options), &result.status, 0) < 0)
     throw std::system_error(errno, std::generic_category(), "cannot wait for " + words.front());
-  const auto size = static_cast<std::size_t>(::lseek(out.get(), 0, SEEK_END));
-  result.output = persistence::read_at(out, "the output of " + words.front(), size, 0);
+  result.output.resize(static_cast<std::size_t>(::lseek(out.get(), 0, SEEK_END)));
+  if (::pread(out.get(), result.output.data(), result.output.size(), 0) != std::ssize(result.output))
+    throw std::system_error(errno, std::generic_category(), "cannot read the output of " + words.front());
   return result;
 }
 
@@ -48,4 +48,4 @@ std::string output_of_program(const std::vector<std::string>& words, const std::
   return std::move(result.output);
 }
 
-}  // namespace troupe::tools::setup
+}  // namespace troupe

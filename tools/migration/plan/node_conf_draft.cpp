@@ -1,4 +1,4 @@
-#include "tools/commands/data/node_conf_draft.hpp"
+#include "tools/migration/plan/node_conf_draft.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -6,21 +6,20 @@
 #include "actors/config/configuration_reader.hpp"
 #include "actors/config/configuration_value.hpp"
 #include "actors/config/key.hpp"
+#include "actors/config/service_paths.hpp"
+#include "actors/operations/migration/cut_over.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
-#include "tools/commands/commands.hpp"
 
-namespace troupe::tools {
+namespace troupe::migration {
 
-node_conf_draft node_conf_draft::read(const std::filesystem::path& file,
-                                      const std::map<std::string, std::string>& generated) {
-  const auto bytes = read_configuration_file(file);
-  if (!bytes.error.empty()) throw usage_error(bytes.error);
-  std::istringstream text(plain_syntax(plain_text(bytes.text)));
-  const auto content = caf::actor_system_config::parse_config(text);
+node_conf_draft node_conf_draft::parse(const std::string& text, const std::filesystem::path& file,
+                                       const std::map<std::string, std::string>& generated) {
+  std::istringstream input(plain_syntax(plain_text(text)));
+  const auto content = caf::actor_system_config::parse_config(input);
   if (!content) {
     node_actor_config caf;
-    throw usage_error(joined(load_configuration(file, caf).errors, "\n"));
+    throw refused(joined(parse_configuration(text, file.string(), file.parent_path(), caf).errors, "\n"));
   }
   node_conf_draft draft;
   for (const auto& [name, value] : *content) {
@@ -45,7 +44,7 @@ void node_conf_draft::set_own(const std::vector<std::string>& settings) {
   caf::settings content;
   key_lines places;
   const auto errors = override_settings(settings, content, places);
-  if (!errors.empty()) throw usage_error(joined(errors, "\n"));
+  if (!errors.empty()) throw refused(joined(errors, "\n"));
   for (const auto& [key, value] : content["troupe"].as_dictionary()) {
     values[key_of_setting(key)] = value_text(value);
     own.insert(key_of_setting(key));
@@ -107,4 +106,9 @@ std::string node_conf_draft::text() const {
   return text + other_groups;
 }
 
-}  // namespace troupe::tools
+configuration_result node_conf_draft::load() const {
+  node_actor_config caf;
+  return parse_configuration(text(), "the new node.conf", service_paths::configuration_dir, caf);
+}
+
+}  // namespace troupe::migration

@@ -9,17 +9,18 @@
 
 #include "actors/config/zoo_cfg.hpp"
 
-namespace troupe::tools {
+namespace troupe::migration {
 
 struct node_conf_draft {
   std::map<std::string, std::string> values;  ///< of the group [troupe], in the syntax of the file
   std::set<std::string> own;                  ///< the keys that the operator has set
   std::string other_groups;                   ///< CAF's
 
-  /// Keys whose value is not that in `generated` count as the operator's. Throws usage_error.
-  static node_conf_draft read(const std::filesystem::path&, const std::map<std::string, std::string>& generated);
+  /// Keys whose value is not that in `generated` count as the operator's. Throws `refused`.
+  static node_conf_draft parse(const std::string& text, const std::filesystem::path& file,
+                               const std::map<std::string, std::string>& generated);
 
-  /// Applies the KEY=VALUE of --set. Throws usage_error.
+  /// Applies the KEY=VALUE of --set. Throws `refused`.
   void set_own(const std::vector<std::string>& settings);
   /// The operator's keys, as --set takes them.
   std::vector<std::string> own_settings() const;
@@ -31,6 +32,8 @@ struct node_conf_draft {
   std::string string_of(const std::string& key) const;
   bool has_passwords() const;
   std::string text() const;
+  /// Reads the text as the node will.
+  configuration_result load() const;
 };
 
-}  // namespace troupe::tools
+}  // namespace troupe::migration

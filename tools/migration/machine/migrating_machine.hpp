@@ -5,12 +5,15 @@
 /// on which no node starts. A marker in that folder tells the next run that an interrupted one has left it.
 
 #include <filesystem>
+#include <functional>
+#include <ostream>
 #include <vector>
 
 #include "actors/operations/migration/way_in.hpp"
 #include "cluster/tree/database.hpp"
+#include "persistence/directory/founding.hpp"
 
-namespace troupe::tools {
+namespace troupe::migration {
 
 struct own_import {
   tree::state_delta checkpoint;  ///< zxid 0: the server has no data, so the node gets none
@@ -20,8 +23,9 @@ struct own_import {
 
 class migrating_machine {
  public:
-  /// `zookeeper_dirs`: dataDir, and then dataLogDir if there is one.
-  migrating_machine(std::vector<std::filesystem::path> zookeeper_dirs, std::filesystem::path node_dir);
+  /// `zookeeper_dirs`: dataDir, and then dataLogDir if there is one. `report` gets the places of files that are set aside.
+  migrating_machine(std::vector<std::filesystem::path> zookeeper_dirs, std::filesystem::path node_dir,
+                    std::ostream& report);
 
   const std::filesystem::path& data_dir() const { return zookeeper_dirs_.front(); }
   const std::filesystem::path& log_dir() const { return zookeeper_dirs_.back(); }
@@ -34,13 +38,19 @@ class migrating_machine {
   /// Throws if ZooKeeper's folder cannot be renamed.
   void require_fenceable() const;
   /// Leaves the node's zxid and epoch at 0, so the node may run.
-  migration::machine_state survey_zookeeper() const;
+  machine_state survey_zookeeper() const;
   /// Throws if the node runs.
-  migration::machine_state survey() const;
+  machine_state survey() const;
 
-  /// `confirm_stopped` runs right before the fence is placed. Returns where ZooKeeper's folder is kept.
-  std::filesystem::path take_over(const own_import&, const std::function<void()>& confirm_stopped) const;
-  /// Sets the node's data aside, and lets ZooKeeper start. Throws migration::refused if the nodes may have served.
+  /// ZooKeeper's files, also behind the fence of an interrupted run.
+  zookeeper::server_files files_to_import(bool accepts_gaps) const;
+
+  /// `write_stores` writes the checkpoint. `confirm_stopped` runs right before the fence is placed. Returns where ZooKeeper's
+  /// folder is kept.
+  std::filesystem::path take_over(const own_import&,
+                                  const std::function<void(const persistence::founding&)>& write_stores,
+                                  const std::function<void()>& confirm_stopped) const;
+  /// Sets the node's data aside, and lets ZooKeeper start. Throws `refused` if the nodes may have served.
   void cancel() const;
 
   void lift_fences() const;
@@ -53,6 +63,7 @@ class migrating_machine {
   std::vector<std::filesystem::path> zookeeper_dirs_;
   std::filesystem::path node_dir_;
   zookeeper::export_folders folders_;
+  std::ostream& report_;
 };
 
-}  // namespace troupe::tools
+}  // namespace troupe::migration

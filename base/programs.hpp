@@ -1,11 +1,11 @@
 #pragma once
-/// Runs the programs that a deployment needs, such as ssh, tar and systemctl.
+/// Runs a program to its end and collects its output, for programs such as ssh, tar and systemctl.
 
 #include <optional>
 #include <string>
 #include <vector>
 
-namespace troupe::tools::setup {
+namespace troupe {
 
 struct program_result {
   int status = 0;  ///< as waitpid reports it; 0 is success
@@ -18,4 +18,4 @@ program_result run_program(const std::vector<std::string>& words, const std::opt
 /// Returns the output. Throws std::runtime_error if the program fails.
 std::string output_of_program(const std::vector<std::string>& words, const std::optional<std::string>& input = "");
 
-}  // namespace troupe::tools::setup
+}  // namespace troupe

@@ -1,0 +1,122 @@
+"""What `troupe migrate in` finds out about the way in which one standalone ZooKeeper server runs, on a machine with systemd."""
+
+import re
+
+import artifacts
+import zoo_servers
+from in_place import released_line
+from systemd_machines import MachinesTest
+from zookeeper_machines import JAVA_FLAGS, jaas_section
+
+ZOO_CFG = "/opt/zookeeper/conf/zoo.cfg"
+MIGRATE = f"troupe migrate in --zoo-cfg={ZOO_CFG}"
+SWAP = f"{MIGRATE} --swap-services --yes"
+CANCEL = f"systemctl disable --now troupe && {MIGRATE} --cancel --yes"
+UNIT = "[Service]\nUser=zookeeper\nWorkingDirectory=/opt/zookeeper\nExecStart=/opt/zookeeper/start\n[Install]\nWantedBy=multi-user.target\n"
+# The path of the JAAS file begins at the server's working directory.
+LOGIN_FLAGS = "-Djava.security.auth.login.config=conf/jaas.conf -Dzookeeper.sessionRequireClientSASLAuth=true"
+# The JVM also reads the flags in this file, which nothing but its behaviour reveals to the command.
+HIDDEN_FLAGS = "-XX:VMOptionsFile=/opt/zookeeper/conf/options"
+# What release 0.8 has made of a machine whose data was in dataDir.
+SERVICE_OF_0_8 = f"""
+{MIGRATE} --no-service --yes
+chown -R troupe: /var/lib/zookeeper/troupe
+sed 's/^dataDir/# &/' {ZOO_CFG} > /etc/troupe/zoo.cfg
+printf '\\n# Added by `troupe migrate in`.\\ndb.autocreate=false\\ndataDir=/var/lib/troupe\\n' >> /etc/troupe/zoo.cfg
+echo 'TROUPE_OPTIONS="--zoo-cfg=/etc/troupe/zoo.cfg --set=data-dir=/var/lib/zookeeper/troupe"' > /etc/default/troupe
+systemctl enable --now troupe
+"""
+
+
+class FromOneServer(MachinesTest):
+    def setUp(self):
+        machines = self.boot("zk1")
+        machines.install_troupe()
+        machines.write(1, ZOO_CFG, "dataDir=/var/lib/zookeeper\nclientPort=2181\nadmin.enableServer=false\npreAllocSize=256\n"
+                       "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n")
+        machines.write(1, "/opt/zookeeper/conf/jaas.conf", jaas_section("Server", 'user_app="secret"'))
+        machines.write(1, "/opt/zookeeper/conf/options", LOGIN_FLAGS)
+        machines.write(1, "/opt/zookeeper/zookeeper.service", UNIT)
+        machines.write(1, "/root/client.conf", jaas_section("Client", 'username="app" password="secret"'))
+        # A disk is mounted exactly at dataDir.
+        self.on("useradd --system zookeeper && mkdir /var/lib/zookeeper && echo 'data /var/lib/zookeeper tmpfs size=4g' >> /etc/fstab")
+        self.on("mount /var/lib/zookeeper && chown zookeeper: /var/lib/zookeeper && systemctl enable /opt/zookeeper/zookeeper.service")
+        self.restart_zookeeper()
+        self.on("troupe cli create /kept")
+
+    def on(self, script, **options):
+        return self.sh(1, script, **options)
+
+    def restart_zookeeper(self, flags="", before=""):
+        self.machines.write(1, "/opt/zookeeper/start", f"#!/bin/sh\n{before}\nexec java {JAVA_FLAGS} {flags} -cp {':'.join(zoo_servers.JARS)} "
+                            f"org.apache.zookeeper.server.quorum.QuorumPeerMain {ZOO_CFG}\n")
+        self.on("chmod +x /opt/zookeeper/start && systemctl restart zookeeper")
+        self.machines.wait_for_all()
+
+    def assert_serving(self, unit, demands_login=False):
+        self.machines.wait_for_all()
+        self.on(f"systemctl is-active {unit}")
+        self.assertIn("kept", self.on(f"troupe cli {'--jaas=/root/client.conf' * demands_login} ls /"))
+        self.on("troupe cli -timeout 2000 ls /", succeeds=not demands_login)
+
+    def cancel(self):
+        self.on(re.search(r"Next: (.*)", self.on(CANCEL))[1])
+        self.machines.wait_for_all()
+
+    def test_the_node_is_never_more_open_than_zookeeper(self):
+        self.restart_zookeeper(HIDDEN_FLAGS)
+        self.assertIn("the node would admit it", self.on(SWAP, succeeds=False))
+        self.assert_serving("zookeeper", demands_login=True)
+
+        # The released line deletes the link of the unit, and the login was added after the dry run.
+        self.restart_zookeeper()
+        self.on(f"{MIGRATE} --dry-run")
+        self.restart_zookeeper(LOGIN_FLAGS.replace("=conf", "=/opt/zookeeper/conf"))
+        self.assertIn("outdated", self.on(released_line(ZOO_CFG, "disable").replace("&& systemctl enable --now troupe", "")))
+        self.assertIn("enforce-auth-schemes", self.on("cat /etc/troupe/node.conf"))
+        self.cancel()
+        self.assert_serving("zookeeper", demands_login=True)
+
+        self.restart_zookeeper(LOGIN_FLAGS)
+        self.on(f"{MIGRATE} --dry-run")
+        self.assertNotIn("outdated", self.on(released_line(ZOO_CFG, "disable")))
+        self.assert_serving("troupe", demands_login=True)
+
+    def test_the_swap_refuses_before_the_outage_and_names_the_way_out_of_a_later_failure(self):
+        self.restart_zookeeper(before="cp /bin/sleep /tmp/broker\n/tmp/broker infinity &")
+        self.assertIn("also runs broker", self.on(SWAP, succeeds=False))
+        self.restart_zookeeper()
+
+        self.on("systemctl enable troupe && systemctl start --no-block troupe")
+        self.assertIn("keeps trying to start", self.on(f"{MIGRATE} --dry-run", succeeds=False))
+        self.machines.write(1, "/etc/systemd/system/troupe.service.d/fail.conf", "[Service]\nExecStartPre=/bin/false\n")
+        failure = self.on(f"systemctl daemon-reload && {SWAP}", succeeds=False)
+        self.on(re.search(r"systemctl disable.*", failure)[0])
+        self.assert_serving("zookeeper")
+        self.on("rm /etc/systemd/system/troupe.service.d/fail.conf && systemctl daemon-reload")
+
+        plan = self.on(f"{MIGRATE} --dry-run")
+        self.on(re.search(r"(?s)findmnt.*?systemctl start \S+", plan)[0] + " && findmnt --fstab /mnt/troupe-disk")
+        self.assert_serving("zookeeper")
+        self.on("systemctl enable troupe && systemctl start --no-block troupe")
+        self.on(f"umask 027 && {SWAP} --set=data-dir=/mnt/troupe-disk/new/nested")
+        self.assert_serving("troupe")
+
+    def test_a_machine_of_release_0_8_is_converted_only_to_a_disk_with_room(self):
+        self.on("systemctl disable --now zookeeper")
+        self.on(SERVICE_OF_0_8)
+        self.assert_serving("troupe")
+        self.on("troupe cli create /written")
+        convert = "troupe migrate in --zoo-cfg=/etc/troupe/zoo.cfg"
+        self.on("mount -t tmpfs -o size=20m small /var/lib/troupe")
+        self.assertIn("free, but the node needs", self.on(f"{convert} --dry-run", succeeds=False))
+        self.on("umount /var/lib/troupe")
+        self.assertIn("Move the node's data", self.on(f"{convert} --dry-run"))
+        self.assertIn("because the node runs", self.on(f"{convert} --yes", succeeds=False))
+        self.on(f"systemctl stop troupe && {convert} --yes && umount /var/lib/zookeeper && systemctl start troupe")
+        self.assert_serving("troupe")
+        self.assertIn("written", self.on("troupe cli ls /"))
+
+
+if __name__ == "__main__":
+    artifacts.main()

@@ -1,0 +1,391 @@
+#include "tools/migration/plan/migration_plan.hpp"
+
+#include <doctest/doctest.h>
+
+#include <cstdlib>
+#include <fstream>
+
+#include "actors/config/service_paths.hpp"
+#include "base/text.hpp"
+#include "tools/migration/machine/systemd.hpp"
+#include "tools/migration/plan/plan_text.hpp"
+
+namespace troupe::migration {
+namespace {
+
+namespace fs = std::filesystem;
+using doctest::Contains;
+
+constexpr std::uint64_t gib = std::uint64_t{1} << 30;
+constexpr auto require_sasl = "zookeeper.sessionRequireClientSASLAuth";
+constexpr auto jaas_property = "java.security.auth.login.config";
+constexpr auto packaged_conf = "[troupe]\ndata-dir = \"/var/lib/troupe\"\nclient-address = \"127.0.0.1\"\n";
+
+/// A machine with a fresh package of Troupe, on which a standalone ZooKeeper runs. Only the files that the real translation reads
+/// are on the disk.
+class scene : public file_lookups {
+ public:
+  scene() {
+    std::string name = (fs::temp_directory_path() / "troupe-XXXXXX").string();
+    REQUIRE(::mkdtemp(name.data()) != nullptr);
+    root = name;
+    request.zoo_cfg = write("zoo.cfg", "dataDir=/var/lib/zookeeper\nclientPort=2181\n");
+    jaas = write("jaas.conf", "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a=\"b\"; };");
+    machine.zookeeper = {request.zoo_cfg, {"/var/lib/zookeeper"}, 100, observed_server{.ports = {2181}}};
+    machine.service = {.flags = {service_paths::node_conf}, .data_dir = service_paths::home, .bootstraps = true};
+    texts[service_paths::node_conf] = packaged_conf;
+    use_node_dir(service_paths::home);
+  }
+  ~scene() override { fs::remove_all(root); }
+
+  fs::path write(const std::string& name, const std::string& text) {
+    fs::create_directories((root / name).parent_path());
+    std::ofstream(root / name) << text;
+    texts[root / name] = text;
+    return root / name;
+  }
+  void use_node_dir(const fs::path& directory) {
+    machine.present_dir = directory;
+    machine.data.node_dir = directory.string();
+  }
+  /// The state after the present plan has been applied.
+  void apply() {
+    const auto done = plan();
+    texts[service_paths::node_conf] = conf_of(done).text();
+    service().record = done.service->record;
+    service().data_dir = done.placement.data_dir;
+    service().bootstraps = false;
+    sizes[done.placement.data_dir] = gib;
+    machine.data.fence.emplace();
+    server().process = 0;
+  }
+  /// Release 0.8 has migrated the machine, and has left the node's data in that directory.
+  void migrate_with_0_8(const fs::path& directory) {
+    service() = {.flags = {.zoo_cfg = write("copy.cfg", "dataDir=/var/lib/troupe\nclientPort=2181\n")},
+                 .uses_copied_zoo_cfg = true};
+    request.zoo_cfg = service_paths::copied_zoo_cfg;
+    machine.names_former_zoo_cfg = true;
+    server().process = 0;
+    server().seen.reset();
+    use_node_dir(directory);
+    sizes[directory] = 2 * gib;
+  }
+
+  zookeeper_server& server() { return machine.zookeeper; }
+  packaged_service& service() { return *machine.service; }
+  plan_input input() const { return {request, machine, *this}; }
+  migration_plan plan() const {
+    auto made = plan_migration(input());
+    judge_access(made, input());
+    return made;
+  }
+  static node_conf_draft conf_of(const migration_plan& made) {
+    return made.service->copies.applied_to(made.service->draft, service_paths::copied_secrets_dir);
+  }
+  /// All that the command prints.
+  doctest::String text() const {
+    const auto made = plan();
+    return (joined(made.warnings, "\n") + plan_text(made) + joined(made.obstacles, "\n")).c_str();
+  }
+  bool says(const char* part) const { return Contains(part).checkWith(text()); }
+
+  path_facts look_at(const fs::path& path) const override {
+    path_facts found{.resolved = links.contains(path) ? links.at(path) : path, .is_link = links.contains(path)};
+    for (const auto& folder : {fs::path("/var/lib/zookeeper"), machine.zookeeper.directories.back(), root})
+      if (is_within(found.resolved, folder)) found.zookeeper_folder = folder;
+    found.mount = mount_of(found.resolved, mounts);
+    found.is_directory = path == "/mnt/disk" || sizes.contains(path);
+    found.is_unused = !sizes.contains(path) && !texts.contains(path);
+    return found;
+  }
+  bool has_node_files(const fs::path& directory) const override { return sizes.contains(directory); }
+  std::uint64_t used_bytes(const fs::path& directory) const override {
+    const auto found = sizes.find(look_at(directory).resolved);
+    return found == sizes.end() ? 0 : found->second;
+  }
+  std::uint64_t free_bytes(const fs::path& directory) const override {
+    return look_at(directory).mount.at == "/" ? free_on_root : 100 * gib;
+  }
+  configuration_bytes read(const fs::path& file) const override {
+    return texts.contains(file) ? configuration_bytes{texts.at(file), ""} : configuration_bytes{"", "missing"};
+  }
+  bool can_service_read(const fs::path&) const override { return true; }
+  zoo_cfg_result translate(const fs::path& zoo_cfg, const std::vector<std::string>& settings,
+                           const std::vector<std::string>& definitions) const override {
+    node_actor_config caf;
+    return load_zoo_cfg(zoo_cfg, caf, settings, definitions);
+  }
+  std::vector<fs::path> keytabs_of(const node_config&) const override { return {}; }
+
+  fs::path root;
+  fs::path jaas;
+  way_in_request request;
+  machine_facts machine;
+  std::map<fs::path, std::string> texts;
+  std::map<fs::path, std::uint64_t> sizes;  ///< of the directories that have a node's files
+  std::map<fs::path, fs::path> links;
+  std::vector<mounted_folder> mounts{{"8:1", "/", "/"}, {"8:2", "/", "/mnt/disk"}};
+  std::uint64_t free_on_root = 100 * gib;
+};
+
+bool demands_sasl(const migration_plan& plan) {
+  return plan.config.enforced_schemes == std::vector<std::string>{"sasl"};
+}
+
+// ---- the states of a machine
+
+TEST_CASE_FIXTURE(scene, "a running server is stopped and imported, and its flags and its JAAS file are taken over") {
+  request.swaps_services = true;
+  server().seen->flags.properties = {{require_sasl, "true"}, {jaas_property, jaas}};
+  server().seen->ports.insert(9999);
+  const auto made = plan();
+  CHECK(made.kind == plan_kind::import_data);
+  CHECK(made.obstacles.empty());
+  CHECK(made.stop_commands == std::vector<command_words>{{"disable", "--now", "troupe.service"},
+                                                         {"stop", "zookeeper.service"},
+                                                         {"mask", "zookeeper.service"}});
+  CHECK(made.starts_node);
+  CHECK(demands_sasl(made));
+  CHECK_FALSE(made.config.auto_bootstrap);
+  CHECK(made.config.http_port == 0);
+  CHECK(conf_of(made).string_of("sasl-users") == "/etc/troupe/from-zookeeper/jaas.conf");
+  CHECK(made.service->record.originals.at("jaas.conf") == jaas);
+  CHECK(says("will close: 9999"));
+}
+
+TEST_CASE_FIXTURE(scene, "without the option the plan touches no unit, and the dry run offers the option") {
+  request.settings = {"memory=1GiB"};
+  CHECK(plan().stop_commands.empty());
+  CHECK_FALSE(plan().starts_node);
+  CHECK(migration_line_text(input()).ends_with("zoo.cfg --set='memory=1GiB' --swap-services --yes"));
+}
+
+TEST_CASE_FIXTURE(scene, "without a record the files give the flags, but none that widens access") {
+  server() = {request.zoo_cfg, server().directories};
+  server().flags_in_files.properties = {{require_sasl, "true"}, {"zookeeper.skipACL", "yes"}};
+  CHECK(demands_sasl(plan()));
+  CHECK_FALSE(conf_of(plan()).values.contains("skip-acl"));
+  CHECK(says("No dry run has seen ZooKeeper running"));
+  server().flags_in_files.computed = {"jute.maxbuffer"};
+  CHECK_THROWS_WITH(plan(), Contains("jute.maxbuffer"));
+}
+
+TEST_CASE_FIXTURE(scene, "the swap uses no record of a dry run, but continues its own interrupted run") {
+  request.swaps_services = true;
+  server().process = 0;
+  CHECK_THROWS_WITH(plan(), Contains("systemctl restart zookeeper"));
+  server().seen->is_of_swap = true;
+  CHECK(plan().kind == plan_kind::import_data);
+  server().is_record_outdated = true;
+  CHECK_THROWS_WITH(plan(), Contains("ZooKeeper does not run"));
+}
+
+TEST_CASE_FIXTURE(scene, "a node that the operator starts gets advice, and cannot be swapped") {
+  machine.service.reset();
+  use_node_dir("/var/lib/zookeeper/troupe");
+  server().seen->flags.properties = {{"jute.maxbuffer", "2000000"}};
+  CHECK_FALSE(plan().service);
+  CHECK(says("Give them to `troupe node` with -D"));
+  machine.data.fence.emplace();
+  CHECK(plan().kind == plan_kind::nothing);
+  request.log_dir = "/mnt/disk/log";
+  CHECK(plan().kind == plan_kind::move_log);
+  request.swaps_services = true;
+  CHECK_THROWS_WITH(plan(), Contains("Install the package"));
+}
+
+TEST_CASE_FIXTURE(scene, "a migrated machine changes only by new options, and keeps the operator's edits") {
+  apply();
+  CHECK(plan().kind == plan_kind::nothing);
+  texts[service_paths::node_conf] += "max-connections = 77\n";
+  request.definitions = {"jute.maxbuffer=2000000"};
+  machine.node_runs = true;
+  const auto made = plan();
+  CHECK(made.kind == plan_kind::amend_service);
+  CHECK(made.obstacles.empty());
+  CHECK(made.config.max_request_bytes == 2000000);
+  CHECK(conf_of(made).values.at("max-connections") == "77");
+  request.log_dir = "/mnt/disk/log";
+  CHECK(says("because the node runs"));
+}
+
+TEST_CASE_FIXTURE(scene, "after a purge of Troupe the service is set up again") {
+  machine.data.fence.emplace();
+  server().process = 0;
+  CHECK(plan().kind == plan_kind::set_up_service);
+  CHECK_FALSE(plan().config.auto_bootstrap);
+  CHECK(says("has no data"));
+}
+
+TEST_CASE_FIXTURE(scene, "a second migration keeps the operator's keys") {
+  apply();
+  texts[service_paths::node_conf] += "max-connections = 77\n";
+  machine.data.fence.reset();
+  CHECK(plan().kind == plan_kind::import_data);
+  CHECK(plan().service->draft.own == std::set<std::string>{"max-connections"});
+}
+
+TEST_CASE_FIXTURE(scene, "a machine of release 0.8 leaves ZooKeeper's folders, and gets the flags that it has lost") {
+  migrate_with_0_8("/var/lib/zookeeper/troupe");
+  links["/var/lib/zookeeper/troupe/log"] = "/var/lib/zookeeper/txlog/troupe";
+  server().flags_in_files.properties = {{require_sasl, "true"}, {"zookeeper.sslQuorum", "true"}};
+  const auto made = plan();
+  CHECK(made.kind == plan_kind::convert_service);
+  CHECK(made.placement.data_dir == service_paths::inner_data_dir);
+  CHECK(made.placement.log_link.empty());
+  CHECK(demands_sasl(made));
+  CHECK(says("TLS between the nodes stays as it is"));
+  machine.node_runs = true;
+  CHECK(says("because the node runs"));
+}
+
+TEST_CASE_FIXTURE(scene, "the released line of 0.8 does not convert its machine") {
+  migrate_with_0_8(service_paths::inner_data_dir);
+  CHECK_FALSE(plan().placement.changes_anything());
+  request.zoo_cfg = server().zoo_cfg;
+  machine.names_former_zoo_cfg = false;
+  machine.data.fence.emplace();
+  CHECK(plan().kind == plan_kind::nothing);
+  CHECK(says("release 0.8 has set up its service"));
+}
+
+TEST_CASE_FIXTURE(scene, "the data and the transaction log of release 0.8 do not move to a disk that is too small") {
+  migrate_with_0_8("/var/lib/zookeeper/troupe");
+  free_on_root = gib;
+  CHECK_THROWS_WITH(plan(), Contains("free, but the node needs"));
+  request.data_dir = "/mnt/disk/troupe";
+  CHECK(plan().placement.data_dir == "/mnt/disk/troupe");
+
+  request.data_dir.clear();
+  use_node_dir(service_paths::inner_data_dir);
+  links[machine.present_dir / "log"] = "/var/lib/zookeeper/txlog";
+  sizes["/var/lib/zookeeper/txlog"] = 2 * gib;
+  CHECK_THROWS_WITH(plan(), Contains("free, but the node needs"));
+}
+
+// ---- access
+
+TEST_CASE_FIXTURE(scene, "a deleted link of the unit loses no flag, and the way back enables the unit's file") {
+  server().process = 0;
+  server().seen->flags.properties = {{require_sasl, "true"}};
+  server().unit = {"zookeeper.service", false, "/opt/zookeeper/zookeeper.service"};
+  CHECK(demands_sasl(plan()));
+  CHECK(start_zookeeper_line(plan().service->record.unit) ==
+        "systemctl unmask zookeeper && systemctl enable /opt/zookeeper/zookeeper.service && systemctl restart "
+        "zookeeper");
+  CHECK(stop_zookeeper_commands(server().unit).back() == command_words{"link", "/opt/zookeeper/zookeeper.service"});
+}
+
+TEST_CASE_FIXTURE(scene, "an outdated record also demands the logins of the present files, and nothing that opens") {
+  server().process = 0;
+  server().flags_in_files.properties = {{require_sasl, "true"}, {jaas_property, jaas}, {"zookeeper.skipACL", "yes"}};
+  CHECK_FALSE(demands_sasl(plan()));
+  server().is_record_outdated = true;
+  CHECK(demands_sasl(plan()));
+  CHECK(plan().config.sasl_users == jaas);
+  CHECK_FALSE(conf_of(plan()).values.contains("skip-acl"));
+  CHECK(says("the record of the dry run is outdated"));
+
+  server().seen->flags.properties = {{require_sasl, "true"}};
+  server().flags_in_files.properties = {{require_sasl, "false"}};
+  CHECK(demands_sasl(plan()));
+}
+
+TEST_CASE_FIXTURE(scene, "the node must not admit a client that ZooKeeper has refused, unless the operator says so") {
+  CHECK(says("has served no test client"));
+  server().seen->anonymous = anonymous_access::refused;
+  CHECK_THROWS_WITH(plan(), Contains("-Dzookeeper.sessionRequireClientSASLAuth=true"));
+  request.definitions = {std::string(require_sasl) + "=true"};
+  CHECK_FALSE(says("would admit it"));
+  request.definitions = {std::string(require_sasl) + "=false"};
+  CHECK(says("would admit it"));
+}
+
+TEST_CASE_FIXTURE(scene, "a certificate that peers would refuse stops the migration, unless a peer has accepted it") {
+  auto made = plan();
+  CHECK_THROWS_WITH(judge_start(made, {.certificate_warnings = {"wrong CA"}}), Contains("wrong CA"));
+  CHECK_NOTHROW(judge_start(made, {.certificate_warnings = {"wrong CA"}, .accepting_peers = {2}}));
+  CHECK_THROWS_WITH(judge_start(made, {.refusals = {{2, "wrong secret"}}}), Contains("node 2: wrong secret"));
+  CHECK_THROWS_WITH(judge_start(made, {.errors = {"port in use"}}), Contains("could not start:\nport in use"));
+}
+
+// ---- units
+
+TEST_CASE_FIXTURE(scene, "a service that keeps trying to start is stopped before ZooKeeper") {
+  service().is_started = true;
+  CHECK(plan().stop_commands == std::vector<command_words>{{"stop", "troupe.service"}});
+  request.is_dry_run = true;
+  CHECK(plan().obstacles.size() == 1);
+  request.swaps_services = true;
+  CHECK(plan().obstacles.empty());
+  CHECK(plan().stop_commands.front() == command_words{"disable", "--now", "troupe.service"});
+}
+
+TEST_CASE_FIXTURE(scene, "the first advice for a service that serves an empty tree leads to ZooKeeper's data") {
+  machine.node_runs = true;
+  CHECK_THROWS_WITH(plan(), Contains("systemctl disable --now troupe"));
+  machine.node_runs = false;
+  machine.data.node_zxid = 5;
+  CHECK_THROWS_WITH(plan(), Contains("files lack. To migrate ZooKeeper's data, move that directory away"));
+}
+
+TEST_CASE_FIXTURE(scene, "dependent units are an obstacle before the outage, and only a note during it") {
+  server().dependencies = {{"kafka.service", "/etc/systemd/system/kafka.service.requires/zk.service"}};
+  CHECK(plan().obstacles.empty());
+  CHECK(says("rm /etc/systemd/system/kafka.service.requires/zk.service && systemctl daemon-reload"));
+  request.swaps_services = true;
+  CHECK(plan().obstacles.size() == 1);
+}
+
+TEST_CASE_FIXTURE(scene, "systemd names the dependents, and their files name the alias that must go") {
+  const auto file = write("kafka.service", "[Unit]\n#Requires=zookeeper.service\nBindsTo = zk.service\n");
+  const auto kafka = "Id=kafka.service\nBindsTo=zookeeper.service\nFragmentPath=" + file.string() + "\n\n";
+  const auto units = parse_unit_properties(kafka + kafka +
+                                           "Id=nifi.service\nWants=zookeeper.service\nRequires=my-zookeeper.service\n\n"
+                                           "Id=multi-user.target\nWants=zookeeper.service\n");
+  const std::vector<std::string> names{"zookeeper.service", "zk.service"};
+  const auto found = dependencies_among(units, {}, names);
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].file == file);
+  CHECK(found[0].named_as == "zk.service");
+  const auto without_mask = dependencies_among(units, {.is_maskable = false}, names);
+  REQUIRE(without_mask.size() == 2);
+  CHECK(without_mask[1].dependent == "nifi.service");
+}
+
+TEST_CASE_FIXTURE(scene, "a unit that also runs a broker is neither stopped nor offered") {
+  server().unit_problem = "kafka.service also runs java";
+  CHECK(migration_line_text(input()).find("Or stop it yourself") != std::string::npos);
+  request.swaps_services = true;
+  CHECK(says("kafka.service also runs java"));
+}
+
+TEST_CASE_FIXTURE(scene, "the line after a failure cancels first if ZooKeeper's folder may be renamed") {
+  CHECK(recovery_text(input(), false).ends_with(":\n  " + start_zookeeper_line({})));
+  CHECK(recovery_text(input(), true).ends_with("--cancel --yes && " + start_zookeeper_line({})));
+}
+
+// ---- places
+
+TEST_CASE_FIXTURE(scene,
+                  "places of ZooKeeper and places that systemd closes are refused, unless a drop-in opens them") {
+  request.data_dir = "/var/lib/zookeeper/ours";
+  CHECK_THROWS_WITH(plan(), Contains("belongs to ZooKeeper"));
+  request.data_dir = "/usr/local/troupe";
+  CHECK_THROWS_WITH(plan(), Contains("write nothing below /usr"));
+  service().sandbox.writable_paths = {"/usr/local/troupe"};
+  CHECK(plan().placement.data_dir == "/usr/local/troupe");
+}
+
+TEST_CASE_FIXTURE(scene, "the plan says how to keep ZooKeeper's disks, but not one for temporary files") {
+  server().directories.emplace_back("/mnt/disk/zookeeper");
+  CHECK(says("add --log-dir=/mnt/disk/troupe-log."));
+  mounts.push_back({"8:3", "/", "/var/lib/zookeeper"});
+  CHECK(says("mount --bind /mnt/troupe-disk/zookeeper.files /var/lib/zookeeper"));
+  server().directories = {"/tmp/zookeeper"};
+  mounts.push_back({"0:9", "/", "/tmp"});
+  CHECK_FALSE(says("disk of dataDir"));
+}
+
+}  // namespace
+}  // namespace troupe::migration

@@ -1,0 +1,168 @@
+#include "tools/migration/machine/inspect_server.hpp"
+
+#include <algorithm>
+#include <fstream>
+#include <thread>
+
+#include "actors/config/service_paths.hpp"
+#include "actors/node/check/own_ports.hpp"
+#include "actors/node/container.hpp"
+#include "actors/zkclient/typed_client.hpp"
+#include "base/clock.hpp"
+#include "base/text.hpp"
+#include "tools/migration/machine/records.hpp"
+#include "tools/migration/machine/systemd.hpp"
+#include "tools/migration/stopped_servers.hpp"
+
+namespace troupe::migration {
+
+namespace {
+
+std::filesystem::path folder_of_process(pid_t id) { return "/proc/" + std::to_string(id); }
+
+pid_t process_of(const zookeeper_server& server) {
+  return parse_integer<pid_t>(find_server_process(server.directories.front() / "version-2")).value_or(0);
+}
+
+std::string variable_of_process(pid_t id, const std::string& name) {
+  std::ifstream variables(folder_of_process(id) / "environ", std::ios::binary);
+  for (std::string entry; std::getline(variables, entry, '\0');)
+    if (entry.starts_with(name + "=")) return entry.substr(name.size() + 1);
+  return {};
+}
+
+/// In the order in which the JVM applies them.
+jvm_flags flags_of_process(pid_t id) {
+  std::error_code hidden;
+  const auto working_dir = std::filesystem::read_symlink(folder_of_process(id) / "cwd", hidden);
+  jvm_flags flags;
+  flags.add_exact_text(variable_of_process(id, "JAVA_TOOL_OPTIONS"), false);
+  flags.add_exact_text(variable_of_process(id, "JDK_JAVA_OPTIONS"), false);
+  for (const auto& argument : actors::arguments_of_process(id)) {
+    if (argument.starts_with('@'))
+      flags.add_exact_text(read_configuration_file(working_dir / argument.substr(1)).text, true);
+    else
+      flags.add_argument(argument);
+  }
+  flags.add_exact_text(variable_of_process(id, "_JAVA_OPTIONS"), false);
+  // A relative path begins at the server's working directory, and not at the operator's.
+  for (auto& [name, value] : flags.properties) {
+    const bool names_file = name.starts_with("java.security.") || name.ends_with(".location") || name.ends_with("Path");
+    if (names_file && std::filesystem::is_regular_file(working_dir / value, hidden))
+      value = (working_dir / value).string();
+  }
+  return flags;
+}
+
+/// A program in the server's cgroup that neither starts the server nor passes on its output. Empty if there is none.
+std::string other_program_beside(pid_t server) {
+  const std::set<std::string> helpers{"sh",    "bash",  "dash", "busybox", "su",  "sudo",       "runuser", "timeout",
+                                      "flock", "sleep", "tee",  "logger",  "cat", "rotatelogs", "tail"};
+  const auto groups = read_configuration_file(folder_of_process(server) / "cgroup").text;
+  for (const auto& process : std::filesystem::directory_iterator("/proc")) {
+    const auto id = parse_integer<pid_t>(process.path().filename().string());
+    if (!id || *id == server || read_configuration_file(process.path() / "cgroup").text != groups) continue;
+    std::error_code has_ended;
+    const auto program = std::filesystem::read_symlink(process.path() / "exe", has_ended).filename().string();
+    // The link of a program that an update has replaced ends with " (deleted)".
+    if (!has_ended && !helpers.contains(program.substr(0, program.find(' '))))
+      return program + " (process " + std::to_string(*id) + ")";
+  }
+  return {};
+}
+
+std::vector<std::filesystem::path> start_files_of(unit_properties& unit) {
+  std::vector<std::filesystem::path> files;
+  for (const auto& word : words_of(unit["FragmentPath"] + " " + unit["DropInPaths"] + " " + unit["EnvironmentFiles"]))
+    if (word.starts_with('/')) files.push_back(without_links(word));
+  for (const auto& word : words_of(unit["ExecStart"])) {
+    const auto path = word.substr(word.find('=') + 1);
+    std::error_code ignored;
+    if (!path.starts_with('/') || !std::filesystem::is_regular_file(path, ignored)) continue;
+    std::ifstream file(path);
+    if (path.ends_with(".sh") || (file.get() == '#' && file.get() == '!')) files.emplace_back(path);
+  }
+  return files;
+}
+
+void inspect_unit(zookeeper_server& server) {
+  std::string name;
+  std::ifstream groups(folder_of_process(server.process) / "cgroup");
+  for (std::string line; std::getline(groups, line);)
+    if (line.ends_with(".service")) name = std::filesystem::path(line).filename().string();
+  const auto* wanted =
+      "Id,Description,User,Environment,EnvironmentFiles,ExecStart,FragmentPath,DropInPaths,InvocationID";
+  auto unit = name.empty() ? unit_properties() : show_unit(name, wanted);
+  // A general service, such as cron or a supervisor, does not mention ZooKeeper, and must not be disabled.
+  const auto text = lower_case(joined(unit, " ", [](const auto& property) { return property.second; }));
+  if (unit["InvocationID"].empty() ||
+      (text.find("zookeeper") == std::string::npos && text.find("zk") == std::string::npos)) {
+    server.unit_problem = "no unit of its own has started it";
+    return;
+  }
+  server.unit = {unit["Id"]};
+  server.seen->invocation = unit["InvocationID"];
+  server.seen->start_files = start_files_of(unit);
+  if (const auto other = other_program_beside(server.process); !other.empty())
+    server.unit_problem = name + " also runs " + other;
+}
+
+/// Without a journal, a start shows only in the snapshots and the epochs. But elections and new snapshots change those files too.
+bool was_started_since_record(const zookeeper_server& server) {
+  const auto& recorded = server.seen->invocation;
+  if (const auto last = recorded.empty() ? "" : last_invocation_of(server.unit.name); !last.empty())
+    return last != recorded;
+  const auto recorded_at = std::filesystem::last_write_time(service_paths::observed_server);
+  std::error_code is_fenced;
+  const std::filesystem::directory_iterator files(server.directories.front() / "version-2", is_fenced);
+  return std::any_of(files, {}, [&](const std::filesystem::directory_entry& file) {
+    return !file.path().filename().string().starts_with("log.") && file.last_write_time() > recorded_at;
+  });
+}
+
+}  // namespace
+
+void inspect_server(zookeeper_server& server) {
+  server.process = process_of(server);
+  if (server.process != 0) {
+    server.seen = {flags_of_process(server.process), actors::held_ports::of_process(server.process).known()};
+    inspect_unit(server);
+  } else {
+    read_server_record(server);
+    server.is_record_outdated = server.seen && was_started_since_record(server);
+    server.flags_in_files = unit_files().flags_of(server.unit.name, server.zoo_cfg);
+    for (const auto& file : server.seen.value_or(observed_server{}).start_files)
+      server.flags_in_files.add_text(read_configuration_file(file).text);
+  }
+  server.unit = as_installed_now(server.unit);
+}
+
+anonymous_access try_anonymous_client(const zkclient::word_port& port) try {
+  zkclient::client_options options;
+  options.servers = port.where.text();
+  options.tls = port.tls;
+  options.reply_timeout_s = 5;
+  options.wait_for_close = false;
+  zkclient::client anonymous(std::move(options));
+  auto access = anonymous_access::admitted;
+  zkclient::typed_client session(anonymous);
+  session.exists("/", [&](zk::err error, const zk::stat&) {
+    if (error == zkclient::login_required) access = anonymous_access::refused;
+  });
+  session.wait();
+  return access;
+} catch (const std::runtime_error&) {
+  return anonymous_access::unknown;
+}
+
+void await_server_exit(const zookeeper_server& server) {
+  const auto deadline_ms = steady_clock_ms() + 60'000;
+  while (const auto process = process_of(server)) {
+    if (steady_clock_ms() > deadline_ms)
+      throw std::runtime_error(server.unit.name + " is stopped, but ZooKeeper's process " + std::to_string(process) +
+                               " still runs; end that process");
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+}
+
+}  // namespace troupe::migration

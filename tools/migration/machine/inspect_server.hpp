@@ -1,0 +1,19 @@
+#pragma once
+/// Finds out how the ZooKeeper server of this machine runs, beyond what its zoo.cfg says.
+
+#include "actors/zkclient/four_letter_words.hpp"
+#include "tools/migration/plan/machine_facts.hpp"
+
+namespace troupe::migration {
+
+/// Fills all fields after `directories`, apart from the dependencies, and corrects the unit. They come from the process and from systemd. If the server
+/// is stopped, they come from the record and from the files that start it.
+void inspect_server(zookeeper_server&);
+
+/// Opens a session without a login, and reads the root znode.
+anonymous_access try_anonymous_client(const zkclient::word_port&);
+
+/// Returns when the server's process has ended. Throws std::runtime_error after a minute.
+void await_server_exit(const zookeeper_server&);
+
+}  // namespace troupe::migration

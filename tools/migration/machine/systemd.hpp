@@ -1,0 +1,37 @@
+#pragma once
+/// Questions and commands to systemd. On a machine without systemd, all answers are empty.
+
+#include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tools/migration/plan/unit_commands.hpp"
+
+namespace troupe::migration {
+
+using unit_properties = std::map<std::string, std::string>;
+
+/// The blocks that `systemctl show` prints, one for each unit. The values of a repeated property are joined.
+std::vector<unit_properties> parse_unit_properties(const std::string&);
+/// `names`: the properties, with commas between them.
+unit_properties show_unit(const std::string& unit, const std::string& names);
+/// The id of the unit's last start, from the journal, because systemd forgets a stopped unit.
+std::string last_invocation_of(const std::string& unit);
+
+/// Adds what /etc/systemd/system has of the unit. It keeps a `linked_file` whose link has been deleted.
+systemd_unit as_installed_now(systemd_unit);
+/// Drops `linked_file` if systemd finds the unit by its name.
+systemd_unit as_to_be_enabled(systemd_unit);
+
+std::vector<unit_dependency> dependencies_on(const systemd_unit&);
+/// Those among these units. `names`: the name and the aliases of ZooKeeper's unit.
+std::vector<unit_dependency> dependencies_among(std::vector<unit_properties> units, const systemd_unit&,
+                                                const std::vector<std::string>& names);
+
+/// Throws std::runtime_error if the command fails.
+void run_systemctl(command_words);
+
+std::vector<std::string> words_of(const std::string&);
+
+}  // namespace troupe::migration

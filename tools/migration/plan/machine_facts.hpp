@@ -1,0 +1,146 @@
+#pragma once
+/// What `troupe migrate in` knows about a machine. machine/read_machine.hpp fills it once, and the plan only reads it.
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "actors/config/configuration_source.hpp"
+#include "actors/config/zoo_cfg.hpp"
+#include "actors/config/zookeeper_folders.hpp"
+#include "actors/config/zookeeper_unit.hpp"
+#include "actors/node/check/service_sandbox.hpp"
+#include "actors/node/check/service_user.hpp"
+#include "actors/operations/migration/way_in.hpp"
+#include "tools/migration/plan/unit_commands.hpp"
+
+namespace troupe::migration {
+
+/// The command line.
+struct way_in_request {
+  std::filesystem::path zoo_cfg{};
+  std::vector<std::string> settings{};     ///< the KEY=VALUE of --set
+  std::vector<std::string> definitions{};  ///< the NAME=VALUE of -D
+  std::filesystem::path data_dir{};        ///< the absolute value of --set=data-dir; empty without that option
+  std::filesystem::path log_dir{};
+  bool swaps_services = false;
+  bool accepts_gaps = false;
+  bool is_dry_run = false;
+};
+
+/// What ZooKeeper has done with a client that did not log in.
+enum class anonymous_access : std::uint8_t { unknown, admitted, refused };
+
+/// What only the running process shows for certain. Each run that sees the process stores this as the record of the server.
+struct observed_server {
+  jvm_flags flags{};
+  std::set<std::uint16_t> ports{};  ///< at which the server listens
+  anonymous_access anonymous = anonymous_access::unknown;
+  std::string invocation{};                          ///< systemd's id of this run of the unit; empty without a unit
+  std::vector<std::filesystem::path> start_files{};  ///< the unit's files, its files of variables, and its scripts
+  bool is_of_swap = false;  ///< --swap-services has written the record, and then stopped the server
+};
+
+struct zookeeper_server {
+  std::filesystem::path zoo_cfg{};                   ///< empty: unknown
+  std::vector<std::filesystem::path> directories{};  ///< dataDir, and then dataLogDir if there is one
+  pid_t process = 0;                                 ///< 0: the server is stopped
+  std::optional<observed_server> seen{};             ///< from the process, or else from the record
+  bool is_record_outdated = false;                   ///< the server may have been started again since the record
+  jvm_flags flags_in_files{};                        ///< read only for a stopped server
+  systemd_unit unit{};
+  /// Why stopping the unit is not the way to stop the running server. Empty if the unit runs this server and nothing else.
+  std::string unit_problem{};
+  std::vector<unit_dependency> dependencies{};  ///< of other units on this unit
+};
+
+/// The server that this machine's service has replaced. Later runs and `troupe migrate back` read it.
+struct migration_record {
+  std::filesystem::path zoo_cfg{};                   ///< empty: unknown
+  std::vector<std::filesystem::path> directories{};  ///< dataDir, and then dataLogDir if there is one
+  systemd_unit unit{};
+  std::vector<std::string> definitions{};  ///< NAME=VALUE of its system properties
+  /// The keys of node.conf that came from ZooKeeper. A key with another value is the operator's, and outlasts a second migration.
+  std::map<std::string, std::string> generated{};
+  /// The files in the directory of copied secrets, by name, and the path of each one's original.
+  std::map<std::string, std::filesystem::path> originals{};
+};
+
+/// The flags with which systemd starts the node. Both paths are empty if the file that they name cannot be read.
+struct service_flags {
+  std::filesystem::path config_file{};
+  std::filesystem::path zoo_cfg{};
+  std::vector<std::string> settings{};
+  std::vector<std::string> definitions{};
+};
+
+/// The service of the .deb and the RPM.
+struct packaged_service {
+  actors::service_user user{};
+  actors::service_sandbox sandbox{};
+  service_flags flags{};
+  std::filesystem::path data_dir{};  ///< that its present configuration names
+  bool bootstraps = false;           ///< with that configuration, a node without data serves an empty tree
+  bool uses_copied_zoo_cfg = false;  ///< release 0.8 has set it up
+  bool is_startable = true;          ///< systemd runs, and the unit is not masked
+  bool is_started = false;           ///< it runs, or systemd keeps trying to start it
+  pid_t process = 0;
+  std::optional<migration_record> record{};
+};
+
+struct machine_facts {
+  zookeeper_server zookeeper{};
+  std::optional<packaged_service> service{};  ///< nothing: the operator starts the node
+  /// The system properties in the environment of the command and of the service. They override the server's.
+  std::vector<std::string> inherited_definitions{};
+  /// The zoo.cfg on the command line is the copy of release 0.8, or has gone with ZooKeeper's package.
+  bool names_former_zoo_cfg = false;
+  std::filesystem::path present_dir{};  ///< the data directory that the node has, or gets without --set=data-dir
+  bool node_runs = false;
+  machine_state data{};  ///< the node's zxid and epochs are read only before an import
+};
+
+struct path_facts {
+  std::filesystem::path resolved{};          ///< the path without links
+  std::filesystem::path zookeeper_folder{};  ///< that contains the path; empty if none does
+  mounted_folder mount{};
+  bool is_link = false;
+  bool is_directory = false;
+  bool is_unused = true;     ///< missing, or an empty directory
+  bool is_own_disk = false;  ///< a mount point, or a link to another disk
+  bool is_private = false;   ///< some users cannot read it
+};
+
+/// Read-only questions about paths that become known only while the plan is computed, such as a key store that zoo.cfg names.
+class file_lookups {
+ public:
+  virtual ~file_lookups() = default;
+
+  virtual path_facts look_at(const std::filesystem::path&) const = 0;
+  virtual bool has_node_files(const std::filesystem::path& directory) const = 0;
+  /// Of the files below the directory. Links in the directory are not followed.
+  virtual std::uint64_t used_bytes(const std::filesystem::path& directory) const = 0;
+  /// Of the disk that has, or would get, the directory.
+  virtual std::uint64_t free_bytes(const std::filesystem::path& directory) const = 0;
+  virtual configuration_bytes read(const std::filesystem::path&) const = 0;
+  virtual bool can_service_read(const std::filesystem::path&) const = 0;
+  virtual zoo_cfg_result translate(const std::filesystem::path& zoo_cfg, const std::vector<std::string>& settings,
+                                   const std::vector<std::string>& definitions) const = 0;
+  /// The keytabs that the JAAS files of this configuration name.
+  virtual std::vector<std::filesystem::path> keytabs_of(const node_config&) const = 0;
+};
+
+/// All that a plan depends on.
+struct plan_input {
+  const way_in_request& request;
+  const machine_facts& machine;
+  const file_lookups& files;
+};
+
+}  // namespace troupe::migration
