@@ -163,6 +163,8 @@ class watcher {
         ids_ = std::min<std::size_t>(c.ids + 1, conn_.ids.size());
       return;
     }
+    // A ping that has overtaken other replies carries no zxid, so it does not show which changes preceded the last auth.
+    if (c.asked->op == zk::op::ping && e.zxid == 0) return;
     overdue(e.zxid, i);
     ids_before_ = ids_;
     if (c.asked->op == zk::op::set_watches) return on_set_watches(i, x_.call_of[i]);
