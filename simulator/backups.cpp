@@ -100,6 +100,7 @@ struct backups::agent {
   std::shared_ptr<backup_process> process;
   backup::archive_state reported;              ///< by that process
   std::map<backup::lane, bool> began_in_calm;  ///< of each task in progress
+  bool began_without_token = false;  ///< the last task of the archive lane, which is the one that reads the lease
 
   // ---- what the checks remember, by the node's clock
   backup::assignment announced;
@@ -234,7 +235,8 @@ void backups::advance_worker(agent& a) {
   deliver_reports(a);
   for (const auto lane : backup::all_lanes) {
     if (worker.task_in(lane) == nullptr || std::exchange(a.process->is_scheduled(lane), true)) continue;
-    a.began_in_calm.try_emplace(lane, calm_);
+    const bool begins = a.began_in_calm.try_emplace(lane, calm_).second;
+    if (begins && lane == backup::lane::archive) a.began_without_token = a.reported.lease_token == 0;
     const bool is_slow =
         !calm_ && chance_.one_in(lane == backup::lane::background && !a.process->is_in_step(lane) ? 5 : 40);
     world_.after(chance_.between(100, is_slow ? 500'000 : 10'000),
@@ -300,7 +302,7 @@ void backups::judge_failure(agent& a, const backup::task_failure& failure, const
   const bool is_refused = failure.kind == backup::problem_kind::foreign_repository;
   const bool needs_operator =
       failure.is_lease_renewed
-          ? replaced_ensemble_ran_ || repository_.ever_disturbed() || tokens_.size() > 1 || a.reported.lease_token == 0
+          ? replaced_ensemble_ran_ || repository_.ever_disturbed() || tokens_.size() > 1 || a.began_without_token
           : is_refused && (repository_id_lost_ || lacks_proof(a.reported, listed, repository_));
   if (needs_operator) {
     if (calm_) take_over(a);
