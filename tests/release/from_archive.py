@@ -62,6 +62,7 @@ class FromArchive(InPlaceTest):
         self.assertIn("migrated already:\ntroupe: node 1:", refusal)
         self.cancel(1)
 
+        self.fail_after_the_stop(1, migrate)
         self.migrate_in(migrate)
         for node in machines.nodes:
             self.assertLessEqual(machines.listening_ports(node), ports)

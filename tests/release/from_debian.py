@@ -24,6 +24,7 @@ class FromDebian(InPlaceTest):
         self.sh(1, migrate)
         self.cancel(1)
 
+        self.fail_after_the_stop(1, migrate)
         self.migrate_in(migrate)
         for node in machines.nodes:
             self.assertLessEqual(machines.listening_ports(node), ports)

@@ -54,6 +54,12 @@ class InPlaceTest(MachinesTest):
                 self.machines.wait_for_output(1, "troupe status", "missing: nodes 2 and 3")
         self.assert_serving("troupe")
 
+    def fail_after_the_stop(self, node, line):
+        """ZooKeeper stays stopped, so the next run of the line has to continue this one."""
+        self.sh(node, "mkdir -p /etc/troupe/node.conf.unfinished/obstacle")
+        self.assertIn("start ZooKeeper again with this line:\ntroupe:   systemctl unmask", self.sh(node, line, succeeds=False))
+        self.sh(node, "rm -r /etc/troupe/node.conf.unfinished && ! pgrep java")
+
     def migrate_in_again(self, check, migrate):
         self.sh(1, "install -d -o troupe -g troupe /backups/second")
         for node in self.machines.nodes:

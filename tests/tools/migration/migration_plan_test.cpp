@@ -382,6 +382,10 @@ TEST_CASE_FIXTURE(scene, "the plan says how to keep ZooKeeper's disks, but not o
   CHECK(says("add --log-dir=/mnt/disk/troupe-log."));
   mounts.push_back({"8:3", "/", "/var/lib/zookeeper"});
   CHECK(says("mount --bind /mnt/troupe-disk/zookeeper.files /var/lib/zookeeper"));
+  server().directories = {"/home/zookeeper"};
+  mounts.push_back({"8:4", "/", "/home"});
+  CHECK(says("first mount that disk at a place of its own"));
+  CHECK_FALSE(says("umount"));
   server().directories = {"/tmp/zookeeper"};
   mounts.push_back({"0:9", "/", "/tmp"});
   CHECK_FALSE(says("disk of dataDir"));

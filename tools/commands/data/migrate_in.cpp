@@ -127,7 +127,8 @@ void way_in_run::survey_data() {
   if (migration::is_migrated(machine_.data) || machine_.node_runs) return;
   record_server();
   machine_.data = files_.survey();
-  machine_.zookeeper.dependencies = migration::dependencies_on(server().unit);
+  const bool is_before_outage = request_.is_dry_run || request_.swaps_services;
+  machine_.zookeeper.dependencies = migration::dependencies_on(server().unit, is_before_outage);
 }
 
 /// A script may stop ZooKeeper and go on although this run has failed, so the record is written before any refusal.

@@ -110,7 +110,7 @@ std::vector<unit_dependency> dependencies_among(std::vector<unit_properties> uni
   return found;
 }
 
-std::vector<unit_dependency> dependencies_on(const systemd_unit& unit) {
+std::vector<unit_dependency> dependencies_on(const systemd_unit& unit, bool loads_all_units) {
   command_words show{"systemctl",
                      "show",
                      "--property=Id,FragmentPath,DropInPaths,Requires,Requisite,BindsTo,PartOf,Wants,Upholds",
@@ -118,7 +118,8 @@ std::vector<unit_dependency> dependencies_on(const systemd_unit& unit) {
                      "*.service",
                      "*.target"};
   // The patterns match only loaded units, and so do RequiredBy and its kin. A stopped broker may be unloaded.
-  for (auto& word : words_of(ask_systemd({"systemctl", "list-unit-files", "--type=service", "--no-legend", "--full"})))
+  const command_words list{"systemctl", "list-unit-files", "--type=service", "--no-legend", "--full"};
+  for (auto& word : words_of(loads_all_units ? ask_systemd(list) : ""))
     if (word.ends_with(".service") && !word.ends_with("@.service")) show.push_back(std::move(word));
   return dependencies_among(parse_unit_properties(ask_systemd(show)), unit,
                             words_of(show_unit(unit.name, "Names")["Names"]));

@@ -24,7 +24,8 @@ systemd_unit as_installed_now(systemd_unit);
 /// Drops `linked_file` if systemd finds the unit by its name.
 systemd_unit as_to_be_enabled(systemd_unit);
 
-std::vector<unit_dependency> dependencies_on(const systemd_unit&);
+/// `loads_all_units`: also finds stopped units that systemd has not loaded. That takes about a second.
+std::vector<unit_dependency> dependencies_on(const systemd_unit&, bool loads_all_units);
 /// Those among these units. `names`: the name and the aliases of ZooKeeper's unit.
 std::vector<unit_dependency> dependencies_among(std::vector<unit_properties> units, const systemd_unit&,
                                                 const std::vector<std::string>& names);

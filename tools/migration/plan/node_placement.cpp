@@ -94,7 +94,10 @@ std::string advice_for_disk(const plan_input& in, const path_facts& used, const 
   const auto advice = "first mount that disk at a place of its own, because the node must keep no files below " +
                       mount_point.string() + ". Then add " + option + place + "/" + name + ".";
   const auto& server = in.machine.zookeeper;
-  if (status::shell_word(mount_point.string()) != mount_point || !server.unit_problem.empty()) return advice;
+  // A disk such as /home has other users, and must stay where it is.
+  if (in.files.look_at(mount_point).zookeeper_folder.empty()) return advice;
+  if (server.process == 0 || !server.unit_problem.empty() || status::shell_word(mount_point.string()) != mount_point)
+    return advice;
   return advice + " These commands move the mount, and restart ZooKeeper. Run them on one machine at a time:" +
          remount_line(mount_point.string(), place, status::shell_word(server.unit.name));
 }
