@@ -6,7 +6,7 @@
 awaited_names=/dev/shm/troupe-awaited-names.$HOSTNAME
 own_id_file=/dev/shm/troupe-id.$HOSTNAME
 
-# Sets host, port, tls_port and own_id, and node_options to the options that configure the node.
+# Sets host, port, tls_port and own_id. Also sets node_options to the options that configure the node.
 read_client_address() {
   local config=
   locate_files
@@ -38,12 +38,13 @@ ask_srvr() {
   (exec 3<> "/dev/tcp/$1/$2" && printf srvr >&3 && cat <&3)
 }
 
-# $1 is the node's configuration. The health check cannot find the id in a file if an argument of the container sets it.
+# Saves the node's id for the health check, which does not see the container's arguments, such as --set=id=N. $1 is the node's configuration.
 write_own_id() {
   sed -n 's/^id = //p' <<< "$1" 2> /dev/null > "$own_id_file" || true
 }
 
-# Asks the node with its own certificate. The exit code of `troupe status` is about the quorum, which may serve without this node.
+# Prints the mode of a node that has only a TLS port. `troupe status` connects with the node's certificate.
+# Its exit code tells only whether the ensemble has a quorum, so this function reads the node's own role from the report.
 print_mode_from_status() {
   local status entry="\\{\"id\":$own_id,\"member\":[^{]*\"role\":\"([a-z-]+)\""
   status=$(troupe status --json "${node_options[@]}") || true
@@ -66,7 +67,7 @@ print_mode() {
 
 print_status() {
   read_client_address
-  # Scripts may read this report, which `zkServer.sh status` has always printed for a node with only a TLS port.
+  # For a node with only a TLS port, `zkServer.sh status` also prints the report of `troupe status`, because existing scripts may parse it.
   [[ $port != 0 || $program != zkServer.sh ]] || troupe status "${node_options[@]}" || true
   print_mode || return 1
   [ -e "$open_root_mark" ] || return 0

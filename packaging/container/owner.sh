@@ -18,7 +18,7 @@ locate_owned_dirs() {
   owned_dirs=("$data_dir" "$(print_log_dir)" "$own_volume")
 }
 
-# Prints the directory of the backup repository. The entry point's arguments follow.
+# Prints the directory of the backup repository, as named by --repository or by the key `backup`. It takes the entry point's arguments.
 print_repository() {
   local text option='--repository[=[:space:]](/[^[:space:]]*)'
   local key='backup[[:space:]]*=[[:space:]]*\{([^}]*[,[:space:]])?to[[:space:]]*=[[:space:]]*"([^"]*)"'
@@ -33,7 +33,7 @@ print_repository() {
 }
 
 # Prints the node's user as UID:GID. That is the owner of existing data, so that the image which wrote the data can still run on it.
-# Without data it is the owner of the backups, because no other user can read them. The entry point's arguments follow.
+# If there is no data, it is the owner of the backups, because no other user can read them. It takes the entry point's arguments.
 print_owner() {
   local data owner
   for data in "${owned_dirs[0]}"/{troupe,identity} "$own_volume/identity" "${owned_dirs[0]}/version-2" "$(print_repository "$@")"/repository.id; do

@@ -379,13 +379,15 @@ configures_admin_port() {
 }
 
 # Sets extra_lines and backup from ZOO_CFG_EXTRA, which holds lines of zoo.cfg that are separated by blanks or line ends.
-# Troupe's key `backup` is not a key of zoo.cfg, and its value may contain blanks.
+# Troupe's key `backup` is taken out first, because zoo.cfg has no such key, and because its value may contain blanks.
 take_extra_lines() {
   local text=${ZOO_CFG_EXTRA:-} key='(^|[[:space:]])backup[[:space:]]*=[[:space:]]*' value='(\{("([^"\]|\\.)*"|[^"}])*\})'
   while [[ $text =~ $key$value ]]; do
     backup=${BASH_REMATCH[2]}
     text=${text/"${BASH_REMATCH[0]}"/ }
   done
+  [[ $backup != *=* || $backup = *\"* ]] ||
+    fail "backup=$backup in ZOO_CFG_EXTRA needs double quotes around the path. A shell removes them, unless you write ZOO_CFG_EXTRA='backup={to=\"/backups\"}'"
   [[ ! $text =~ $key ]] || warn 'backup in ZOO_CFG_EXTRA is ignored, because its value is not in braces: write backup={to="/backups"}'
   read -r -d '' -a extra_lines <<< "$text" || true
 }

@@ -91,6 +91,7 @@ list_mounted_data() {
 }
 
 # The node must not serve an empty tree beside mounted data. $1 is its data directory, and $2 is "named" if the user has chosen it.
+# $3 is the file that configures the node.
 refuse_empty_tree_beside_data() {
   [[ ! -e $1/identity && ${TROUPE_IGNORE_MOUNTED_DATA:-} != true ]] || return 0
   local found shared=
@@ -100,9 +101,11 @@ refuse_empty_tree_beside_data() {
   found=${found%%$'\n'*}
   local problem="the node would start without data in $1, but ${found%/*}"
   local override="To start without that data, unmount it or set TROUPE_IGNORE_MOUNTED_DATA=true"
+  local remedy="set ZOO_DATA_DIR and ZOO_DATA_LOG_DIR to its dataDir and dataLogDir"
+  [ "$3" != "$conf_dir/zoo.cfg" ] || remedy="mount ZooKeeper's volumes at the dataDir and dataLogDir that $3 names"
   case $found in
     */identity) fail "$problem has the data of an earlier start: restore the earlier variables and mounts, or move the data. $override" ;;
-    */version-2) fail "$problem has data of ZooKeeper: set ZOO_DATA_DIR and ZOO_DATA_LOG_DIR to its dataDir and dataLogDir, or run 'troupe import'. $override" ;;
+    */version-2) fail "$problem has data of ZooKeeper: $remedy, or run 'troupe import'. $override" ;;
   esac
 }
 
@@ -131,7 +134,8 @@ report_unused_volumes() {
   done
 }
 
-# The node also reports a file that it cannot read, but it does not know the remedy for a container.
+# Warns if this user cannot read node.conf, or a file in the same folder that node.conf names.
+# The node reports such a file too, but it does not know the remedy for a container.
 report_unreadable_configuration() {
   local file conf=/etc/troupe/node.conf unreadable=()
   if [ -r $conf ]; then

@@ -500,15 +500,21 @@ class EntryPoint(ZooCfgTest):
 
     def test_a_single_server_with_a_mounted_zoo_cfg_imports_from_the_directories_of_that_file(self):
         port = harness.free_ports(1)
-        self.mount_zoo_cfg(port, f"dataLogDir = {self.dir}/srv/log\r\n")
+        self.mount_zoo_cfg(port, f"dataLogDir = {self.dir}/srv/log/\r\n")
         zookeeper_files.write_server(self.dir / "srv/data", 0, [b"/a"])
         node = self.launch([self.entrypoint], self.environment())
         self.assertEqual(node.wait(harness.PATIENCE_S), 2)
-        self.assertIn(f"its transaction log is not in {self.dir}/srv/log", node.log.read_text())
+        self.assertIn(f"its transaction log is not in {self.dir}/srv/log:", node.log.read_text())
         (self.dir / "srv/log/version-2").mkdir(parents=True)
         (self.dir / "srv/data/version-2/log.1").rename(self.dir / "srv/log/version-2/log.1")
         self.wait_until_serving(self.launch([self.entrypoint], self.environment()), port)
         self.assertTrue(self.client(port).exists("/a"))
+
+    def test_with_a_mounted_zoo_cfg_the_remedy_for_data_in_another_volume_names_that_file(self):
+        self.mount_zoo_cfg(2182, "")
+        self.mount("srv", "conf", "datalog")
+        self.touch("datalog/version-2/log.1")
+        self.assert_refused(self.dry_run(), f"at the dataDir and dataLogDir that {self.dir}/conf/zoo.cfg names")
 
     def test_a_member_migrates_from_the_data_dir_of_its_mounted_zoo_cfg(self):
         port = harness.free_ports(2)
@@ -536,6 +542,7 @@ class EntryPoint(ZooCfgTest):
         self.assertIn('"/other"', backup_of(self.printed(variables, '--set=backup={to="/other"}')))
         self.assertIn('"/a} b"', backup_of(self.printed({"ZOO_CFG_EXTRA": 'backup={to="/a} b"}'})))
         self.assertIn("its value is not in braces", self.dry_run(ZOO_CFG_EXTRA="backup=/b")[2])
+        self.assert_refused(self.dry_run(ZOO_CFG_EXTRA="backup={to=/b}"), "in ZOO_CFG_EXTRA needs double quotes")
 
     def test_the_health_check_of_a_node_with_only_a_tls_port_fails_while_only_the_others_serve(self):
         port = harness.free_ports(1)
