@@ -121,8 +121,7 @@ void print_start_commands(const std::filesystem::path& into, const std::string& 
     std::cout << "  rsync -a --chown=zookeeper: " << status::shell_word((into / "version-2").string()) << " "
               << status::shell_word(server.text().substr(0, server.text().rfind(':')) + ":/var/lib/zookeeper/") << "\n";
   for (const auto& server : ports)
-    std::cout << "  ssh " << status::shell_word(server.host) << " '"
-              << migration::start_zookeeper_line({}) << "'\n";
+    std::cout << "  ssh " << status::shell_word(server.host) << " '" << migration::start_zookeeper_line({}) << "'\n";
 }
 
 }  // namespace troupe::tools
