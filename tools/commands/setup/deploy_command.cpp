@@ -205,7 +205,7 @@ run_command add_deploy(CLI::App& app) {
   auto options = std::make_shared<setup::deploy_options>();
   auto* command = app.add_subcommand(
       "deploy",
-      "Brings the files of `troupe init` to the machines, through ssh and sudo.\n"
+      "Installs the files of `troupe init` on the machines, through ssh and sudo.\n"
       "It checks all machines, shows what would change, asks, and then changes one machine at a time.");
   command->add_option("--dir", options->directory, "the directory of `troupe init`")->type_name("DIR")->required();
   auto* dry_run =

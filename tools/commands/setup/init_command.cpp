@@ -200,7 +200,7 @@ run_command add_init(CLI::App& app) {
   auto& request = options->request;
   auto* command = app.add_subcommand(
       "init",
-      "Writes the files of a secured ensemble, which `troupe deploy` then brings to the machines.\n"
+      "Writes the files of a secured ensemble, which `troupe deploy` then installs on the machines.\n"
       "A later run adds the machines that it names and renews all certificates. It never replaces a secret.");
   command->add_option("--dir", request.directory, "directory for the files, the CA and the secrets")
       ->type_name("DIR")
