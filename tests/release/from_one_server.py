@@ -102,6 +102,25 @@ class FromOneServer(MachinesTest):
         self.on(f"umask 027 && {SWAP} --set=data-dir=/mnt/troupe-disk/new/nested")
         self.assert_serving("troupe")
 
+    def test_a_swap_that_was_killed_during_the_stop_can_be_undone_or_continued(self):
+        self.on("ln -sfr /opt/zookeeper/zookeeper.service /etc/systemd/system && systemctl daemon-reload")
+        self.restart_zookeeper(HIDDEN_FLAGS)
+        # The command gets the signal of a lost SSH connection while systemd stops ZooKeeper, and the next run begins during that stop.
+        self.machines.write(1, "/etc/systemd/system/zookeeper.service.d/hang-up.conf",
+                            "[Service]\nExecStop=-+/bin/sh -c 'xargs kill -HUP < /run/swap.pid && rm /run/swap.pid && sleep 3'\n")
+        with_logins = f"{SWAP} {LOGIN_FLAGS.replace('=conf', '=/opt/zookeeper/conf')}"
+        killed = f"systemctl daemon-reload && echo $$ > /run/swap.pid && exec {with_logins} &> /dev/null"
+
+        self.on(killed, succeeds=False)
+        failure = self.on(SWAP, succeeds=False)
+        self.assertIn("the node would admit it", failure)
+        self.on(re.search(r"systemctl unmask.*", failure)[0])
+        self.assert_serving("zookeeper", demands_login=True)
+
+        self.on(killed, succeeds=False)
+        self.on(with_logins)
+        self.assert_serving("troupe", demands_login=True)
+
     def test_a_machine_of_release_0_8_is_converted_only_to_a_disk_with_room(self):
         self.on("systemctl disable --now zookeeper")
         self.on(SERVICE_OF_0_8)

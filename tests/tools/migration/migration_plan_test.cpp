@@ -197,6 +197,11 @@ TEST_CASE_FIXTURE(scene, "a node that the operator starts gets advice, and canno
 TEST_CASE_FIXTURE(scene, "a migrated machine changes only by new options, and keeps the operator's edits") {
   apply();
   CHECK(plan().kind == plan_kind::nothing);
+  CHECK(says("nothing was changed"));
+  request.swaps_services = true;
+  CHECK(plan().starts_node);
+  CHECK_FALSE(says("nothing was changed"));
+  request.swaps_services = false;
   texts[service_paths::node_conf] += "max-connections = 77\n";
   request.definitions = {"jute.maxbuffer=2000000"};
   machine.node_runs = true;
@@ -246,7 +251,7 @@ TEST_CASE_FIXTURE(scene, "the released line of 0.8 does not convert its machine"
   machine.names_former_zoo_cfg = false;
   machine.data.fence.emplace();
   CHECK(plan().kind == plan_kind::nothing);
-  CHECK(says("release 0.8 has set up its service"));
+  CHECK(says("release 0.8 has set up this machine's service"));
 }
 
 TEST_CASE_FIXTURE(scene, "the data and the transaction log of release 0.8 do not move to a disk that is too small") {
@@ -292,7 +297,7 @@ TEST_CASE_FIXTURE(scene, "an outdated record also demands the logins of the pres
 }
 
 TEST_CASE_FIXTURE(scene, "the node must not admit a client that ZooKeeper has refused, unless the operator says so") {
-  CHECK(says("has served no test client"));
+  CHECK(says("did not answer a test client"));
   server().seen->anonymous = anonymous_access::refused;
   CHECK_THROWS_WITH(plan(), Contains("-Dzookeeper.sessionRequireClientSASLAuth=true"));
   request.definitions = {std::string(require_sasl) + "=true"};
@@ -327,6 +332,12 @@ TEST_CASE_FIXTURE(scene, "the first advice for a service that serves an empty tr
   machine.node_runs = false;
   machine.data.node_zxid = 5;
   CHECK_THROWS_WITH(plan(), Contains("files lack. To migrate ZooKeeper's data, move that directory away"));
+}
+
+TEST_CASE_FIXTURE(scene, "a node that holds its writes for the way back is not taken for one with an empty tree") {
+  machine.node_runs = true;
+  machine.data.exported.emplace().zxid = 5;
+  CHECK_THROWS_WITH(plan(), Contains("an export that ZooKeeper has never served"));
 }
 
 TEST_CASE_FIXTURE(scene, "dependent units are an obstacle before the outage, and only a note during it") {
@@ -382,6 +393,9 @@ TEST_CASE_FIXTURE(scene, "the plan says how to keep ZooKeeper's disks, but not o
   CHECK(says("add --log-dir=/mnt/disk/troupe-log."));
   mounts.push_back({"8:3", "/", "/var/lib/zookeeper"});
   CHECK(says("mount --bind /mnt/troupe-disk/zookeeper.files /var/lib/zookeeper"));
+  server().dependencies = {{"kafka.service"}};
+  CHECK_FALSE(says("systemctl stop"));
+  server().dependencies.clear();
   server().directories = {"/home/zookeeper"};
   mounts.push_back({"8:4", "/", "/home"});
   CHECK(says("first mount that disk at a place of its own"));

@@ -105,6 +105,7 @@ class way_in_run {
   void stop_units();
   void apply();
   void swap_services();
+  [[noreturn]] void fail_during_outage(const std::exception&) const;
   void print_next_steps() const;
 
   const migration::way_in_request request_;
@@ -114,8 +115,8 @@ class way_in_run {
   migration::migrating_machine files_;
   migration::migration_plan plan_;
   migration::own_import data_;
-  std::optional<migration::stopped_servers>
-      watched_;  ///< the files from which `data_` was read, once ZooKeeper is stopped
+  /// The files from which `data_` was read, once ZooKeeper is stopped.
+  std::optional<migration::stopped_servers> watched_;
 };
 
 void way_in_run::survey_data() {
@@ -156,7 +157,7 @@ void way_in_run::read_data() {
   data_ = read_own_files(files, plan_.config, is_final || request_.is_dry_run);
 }
 
-void way_in_run::try_plan() {
+void way_in_run::try_plan() try {
   if (plan_.kind == plan_kind::nothing || plan_.kind == plan_kind::move_log) return;
   const bool imports = plan_.kind == plan_kind::import_data;
   if (imports && !request_.is_dry_run && !request_.swaps_services) {
@@ -176,6 +177,10 @@ void way_in_run::try_plan() {
   std::uint64_t bytes = 0;
   for (const auto& row : data_.checkpoint.entries) bytes += row.value.size();
   migration::require_space(input(), plan_.config, plan_.placement.data_dir, bytes, plan_.warnings);
+} catch (const std::exception& e) {
+  const bool continues_swap = plan_.kind == plan_kind::import_data && request_.swaps_services && server().process == 0;
+  if (continues_swap) fail_during_outage(e);
+  throw;
 }
 
 void way_in_run::stop_units() {
@@ -192,7 +197,7 @@ void way_in_run::apply() {
   if (plan_.service && !imports) std::cout << "The service now uses " << service_paths::node_conf << ".\n";
   if (imports) {
     files_.use_node_dir(placed.data_dir);
-    // While the bar exists, a signal makes the import remove its partial results.
+    // While the progress bar exists, a signal makes the import remove its partial results.
     const auto kept = with_progress("writing", [&](progress_bar& bar) {
       const auto write = [&](const persistence::founding& how) { write_imported_files(how, data_.checkpoint, bar); };
       return files_.take_over(data_, write, [&] { confirm_stopped(); });
@@ -213,6 +218,10 @@ void way_in_run::swap_services() try {
   if (was_running) read_data();
   apply();
 } catch (const std::exception& e) {
+  fail_during_outage(e);
+}
+
+void way_in_run::fail_during_outage(const std::exception& e) const {
   const auto now = files_.survey_zookeeper();
   throw std::runtime_error(e.what() + ("\n" + migration::recovery_text(input(), now.fence || now.was_interrupted)));
 }

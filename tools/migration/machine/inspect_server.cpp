@@ -85,11 +85,28 @@ std::vector<std::filesystem::path> start_files_of(unit_properties& unit) {
   return files;
 }
 
-void inspect_unit(zookeeper_server& server) {
+/// Empty if the process belongs to no service.
+std::string service_of_process(pid_t id) {
   std::string name;
-  std::ifstream groups(folder_of_process(server.process) / "cgroup");
+  std::ifstream groups(folder_of_process(id) / "cgroup");
   for (std::string line; std::getline(groups, line);)
     if (line.ends_with(".service")) name = std::filesystem::path(line).filename().string();
+  return name;
+}
+
+/// systemd goes on stopping ZooKeeper after an earlier run was interrupted. The record of that run must not be replaced by what a
+/// half-stopped server shows.
+void await_pending_stop(const std::string& unit) {
+  const auto deadline_ms = steady_clock_ms() + 120'000;
+  while (!unit.empty() && show_unit(unit, "ActiveState")["ActiveState"] == "deactivating") {
+    if (steady_clock_ms() > deadline_ms)
+      throw refused("systemd is still stopping " + unit + "; run this command again once that unit has stopped");
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+}
+
+void inspect_unit(zookeeper_server& server) {
+  const auto name = service_of_process(server.process);
   const auto* wanted =
       "Id,Description,User,Environment,EnvironmentFiles,ExecStart,FragmentPath,DropInPaths,InvocationID";
   auto unit = name.empty() ? unit_properties() : show_unit(name, wanted);
@@ -107,7 +124,7 @@ void inspect_unit(zookeeper_server& server) {
     server.unit_problem = name + " also runs " + other;
 }
 
-/// Without a journal, a start shows only in the snapshots and the epochs. But elections and new snapshots change those files too.
+/// Without a journal, only the times of the snapshots and epoch files show a start. An election or a new snapshot then counts too.
 bool was_started_since_record(const zookeeper_server& server) {
   const auto& recorded = server.seen->invocation;
   if (const auto last = recorded.empty() ? "" : last_invocation_of(server.unit.name); !last.empty())
@@ -123,6 +140,7 @@ bool was_started_since_record(const zookeeper_server& server) {
 }  // namespace
 
 void inspect_server(zookeeper_server& server) {
+  await_pending_stop(service_of_process(process_of(server)));
   server.process = process_of(server);
   if (server.process != 0) {
     server.seen = {flags_of_process(server.process), actors::held_ports::of_process(server.process).known()};

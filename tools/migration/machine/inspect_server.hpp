@@ -6,8 +6,8 @@
 
 namespace troupe::migration {
 
-/// Fills all fields after `directories`, apart from the dependencies, and corrects the unit. They come from the process and from systemd. If the server
-/// is stopped, they come from the record and from the files that start it.
+/// Fills all fields after `directories`, except for the dependencies. The values come from the running process and from systemd.
+/// For a stopped server, they come from the record and from the files that start the server.
 void inspect_server(zookeeper_server&);
 
 /// Opens a session without a login, and reads the root znode.

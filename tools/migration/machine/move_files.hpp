@@ -9,8 +9,8 @@
 
 namespace troupe::migration {
 
-/// Creates the folders, and copies the files. They get the owner of `model`. `takes_ownership`: so do the files that stay. No node
-/// can start on the present directory while the result lives. Throws if one runs.
+/// Creates the folders, and copies the files. Both get the owner of `model`; with `takes_ownership`, the files that stay in place
+/// get that owner too. The result is a lock that keeps a node from starting on the present directory. Throws if a node runs there.
 std::shared_ptr<void> move_node_files(const node_placement&, const std::filesystem::path& model, bool takes_ownership,
                                       std::ostream& report);
 /// Renames a data directory that was copied, once the configuration names the copy.

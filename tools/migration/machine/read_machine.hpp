@@ -5,8 +5,8 @@
 
 namespace troupe::migration {
 
-/// Fills all but `data` and the dependencies of the unit. `flags`: those of this machine's service. `uses_service`: the command sets
-/// up that service if the package is installed.
+/// Fills all fields except `data` and the dependencies on ZooKeeper's unit. `flags` are those of troupe.service. With `uses_service`,
+/// the command sets up that service if the package is installed.
 machine_facts read_machine(const way_in_request&, const service_flags& flags, bool uses_service);
 
 class local_lookups : public file_lookups {

@@ -84,7 +84,7 @@ systemd_unit as_installed_now(systemd_unit unit) {
   const bool is_local = std::filesystem::is_regular_file(local, ignored);
   if (is_local && std::filesystem::is_symlink(local)) {
     // A link to a file of another name is an alias, which `systemctl link` cannot restore.
-    const auto target = local.parent_path() / std::filesystem::read_symlink(local);
+    const auto target = (local.parent_path() / std::filesystem::read_symlink(local)).lexically_normal();
     if (target.filename() == unit.name) unit.linked_file = target;
   }
   unit.is_maskable = !is_local && unit.linked_file.empty();
@@ -102,7 +102,7 @@ std::vector<unit_dependency> dependencies_among(std::vector<unit_properties> uni
   std::set<std::string> visited{unit.name};
   for (auto& other : units) {
     auto needed = other["Requires"] + " " + other["Requisite"] + " " + other["BindsTo"] + " " + other["PartOf"];
-    // A mask keeps other services from starting the unit. `systemctl disable` removes only the wishes of targets.
+    // Without a mask, a service that wants the unit would start it again. `systemctl disable` handles only targets.
     if (!unit.is_maskable && other["Id"].ends_with(".service")) needed += " " + other["Wants"] + " " + other["Upholds"];
     if (std::ranges::count(words_of(needed), unit.name) == 0 || !visited.insert(other["Id"]).second) continue;
     std::ranges::move(declarations_in(other, names), std::back_inserter(found));
@@ -117,7 +117,7 @@ std::vector<unit_dependency> dependencies_on(const systemd_unit& unit, bool load
                      "--",
                      "*.service",
                      "*.target"};
-  // The patterns match only loaded units, and so do RequiredBy and its kin. A stopped broker may be unloaded.
+  // These patterns, like the property RequiredBy, cover only loaded units. systemd may have unloaded a stopped broker.
   const command_words list{"systemctl", "list-unit-files", "--type=service", "--no-legend", "--full"};
   for (auto& word : words_of(loads_all_units ? ask_systemd(list) : ""))
     if (word.ends_with(".service") && !word.ends_with("@.service")) show.push_back(std::move(word));

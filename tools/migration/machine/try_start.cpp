@@ -64,7 +64,7 @@ configuration_result load_planned_node(const migration_plan& plan, const file_lo
   return loaded;
 }
 
-/// Only ZooKeeper opens the election port of a member.
+/// A node never listens at a member's election port, so a listener there is ZooKeeper.
 bool runs_zookeeper(const node_config& config, node_id id) {
   const auto member = std::ranges::find(config.members, id, &member_config::id);
   return member != config.members.end() && member->election_port != 0 &&
@@ -74,7 +74,7 @@ bool runs_zookeeper(const node_config& config, node_id id) {
 }  // namespace
 
 actors::check_result try_start(const migration_plan& plan, const plan_input& in) {
-  // These messages name the original files.
+  // This check comes first, because its messages name the original files and not their temporary copies.
   if (auto errors = actors::unusable_files(plan.config); !errors.empty()) return {.errors = std::move(errors)};
   if (!plan.service) return {.certificate_warnings = actors::predicted_refusals(plan.config)};
   const auto& service = *in.machine.service;

@@ -37,7 +37,7 @@ struct way_in_request {
 /// What ZooKeeper has done with a client that did not log in.
 enum class anonymous_access : std::uint8_t { unknown, admitted, refused };
 
-/// What only the running process shows for certain. Each run that sees the process stores this as the record of the server.
+/// The facts that only ZooKeeper's running process shows for certain. Each run that finds the process stores them as the server's record.
 struct observed_server {
   jvm_flags flags{};
   std::set<std::uint16_t> ports{};  ///< at which the server listens
@@ -85,7 +85,7 @@ struct packaged_service {
   actors::service_user user{};
   actors::service_sandbox sandbox{};
   service_flags flags{};
-  std::filesystem::path data_dir{};  ///< that its present configuration names
+  std::filesystem::path data_dir{};  ///< as the service's present configuration names it
   bool bootstraps = false;           ///< with that configuration, a node without data serves an empty tree
   bool uses_copied_zoo_cfg = false;  ///< release 0.8 has set it up
   bool is_startable = true;          ///< systemd runs, and the unit is not masked
@@ -124,9 +124,9 @@ class file_lookups {
 
   virtual path_facts look_at(const std::filesystem::path&) const = 0;
   virtual bool has_node_files(const std::filesystem::path& directory) const = 0;
-  /// Of the files below the directory. Links in the directory are not followed.
+  /// The size of all files below the directory. Links in the directory are not followed.
   virtual std::uint64_t used_bytes(const std::filesystem::path& directory) const = 0;
-  /// Of the disk that has, or would get, the directory.
+  /// The free space on the disk that has the directory, or would have it.
   virtual std::uint64_t free_bytes(const std::filesystem::path& directory) const = 0;
   virtual configuration_bytes read(const std::filesystem::path&) const = 0;
   virtual bool can_service_read(const std::filesystem::path&) const = 0;

@@ -43,7 +43,7 @@ void require_startable_service(const machine_facts& machine) {
         "--swap-services needs the service of Troupe's .deb or RPM. Install the package. Or stop ZooKeeper yourself, "
         "run this command without that option, and start the node");
   if (!machine.service->is_startable)
-    throw refused("systemd cannot start troupe.service: it does not run on this machine, or that unit is masked");
+    throw refused("troupe.service cannot be started, because it is masked or systemd does not run on this machine");
 }
 
 /// With --swap-services the command guesses nothing. It reads the process, or continues its own run, which has read the process.
@@ -111,7 +111,8 @@ void plan_own_node(const plan_input& in, migration_plan& plan) {
   add_all(plan.notes, advice_for_own_start(in, plan.config));
 }
 
-/// An obstacle is a refusal only while ZooKeeper still serves. After the operator has stopped it, a refusal prolongs the outage.
+/// Dependent units cause a refusal only while ZooKeeper still serves. Once the operator has stopped ZooKeeper, a refusal would only
+/// prolong the outage.
 void plan_stops(const plan_input& in, migration_plan& plan) {
   const auto& server = in.machine.zookeeper;
   const bool swaps = in.request.swaps_services;
@@ -132,16 +133,17 @@ void plan_stops(const plan_input& in, migration_plan& plan) {
   if (retries && !swaps) plan.stop_commands = {{"stop", "troupe.service"}};
   if (!swaps) return;
   if (!server.unit_problem.empty()) plan.obstacles.push_back(manual_stop_text(in));
-  // After a reboot in the middle of the steps, an enabled service would serve an empty tree too.
   plan.stop_commands = stop_zookeeper_commands(server.unit);
+  // If troupe.service stayed enabled, it would serve an empty tree after a reboot before the import.
   plan.stop_commands.insert(plan.stop_commands.begin(), {"disable", "--now", "troupe.service"});
   plan.steps.push_back("Stop " + server.unit.name + ", and " + (server.unit.is_maskable ? "mask" : "disable") + " it.");
 }
 
 void plan_import(const plan_input& in, migration_plan& plan) {
   const auto& machine = in.machine;
-  require_no_other_node(machine);
+  // This guard comes first, because during the way back a running node has the right data and must not be stopped.
   require_importable(machine.data);
+  require_no_other_node(machine);
   if (in.request.swaps_services) require_running_server(machine);
   plan_stops(in, plan);
   const auto after_stops = std::ssize(plan.steps);
@@ -180,7 +182,8 @@ void explain_unchanged_machine(const plan_input& in, migration_plan& plan) {
   const auto& service = in.machine.service;
   if (service && service->uses_copied_zoo_cfg)
     plan.warnings.emplace_back(
-        "release 0.8 has set up its service; `troupe status` names what is unsafe about that, and the remedy");
+        "release 0.8 has set up this machine's service; `troupe status` shows the risks of that setup and how to "
+        "convert it");
   if (!service && !(in.request.definitions.empty() && in.request.settings.empty()))
     plan.warnings.emplace_back("without the service, --set and -D take effect only if you give them to `troupe node`");
 }
@@ -219,7 +222,7 @@ void judge_start(migration_plan& plan, const actors::check_result& result) {
   if (!result.refusals.empty())
     throw refused("this node could not join the nodes that are migrated already:\n" +
                   joined(result.refusals, "\n", text_of));
-  // A peer that accepts the certificate refutes the prediction. So does a node that has served with it.
+  // The warnings are only predictions. They are wrong if a peer has accepted the certificate, or if this node has served with it.
   if (result.certificate_warnings.empty() || !result.accepting_peers.empty()) return;
   if (plan.kind == plan_kind::convert_service || plan.kind == plan_kind::amend_service)
     return add_all(plan.warnings, result.certificate_warnings);
@@ -236,8 +239,8 @@ void judge_access(migration_plan& plan, const plan_input& in) {
   if (plan.kind != plan_kind::import_data || !server.seen) return;
   if (server.seen->anonymous == anonymous_access::unknown && server.process != 0)
     plan.notes.emplace_back(
-        "ZooKeeper has served no test client here, as is usual once it has lost its quorum. So only zoo.cfg and the "
-        "flags of its process show whether clients must log in.");
+        "ZooKeeper did not answer a test client, which is normal once it has lost its quorum. The command therefore "
+        "relies on zoo.cfg and the flags of ZooKeeper's process to decide whether clients must log in.");
   if (server.seen->anonymous != anonymous_access::refused || !plan.config.enforced_schemes.empty()) return;
   const auto& request = in.request;
   const bool is_wanted = defines(request.definitions, "zookeeper.sessionRequireClientSASLAuth") ||

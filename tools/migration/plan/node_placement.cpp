@@ -96,6 +96,10 @@ std::string advice_for_disk(const plan_input& in, const path_facts& used, const 
   const auto& server = in.machine.zookeeper;
   // A disk such as /home has other users, and must stay where it is.
   if (in.files.look_at(mount_point).zookeeper_folder.empty()) return advice;
+  if (!server.dependencies.empty())
+    return advice +
+           " The commands that move the mount would stop the units that depend on ZooKeeper, so the plan "
+           "prints them once you have removed those dependencies.";
   if (server.process == 0 || !server.unit_problem.empty() || status::shell_word(mount_point.string()) != mount_point)
     return advice;
   return advice + " These commands move the mount, and restart ZooKeeper. Run them on one machine at a time:" +
@@ -128,7 +132,7 @@ std::vector<std::string> move_steps(const plan_input& in, const node_placement& 
   const auto reason = [&](const std::filesystem::path& place) -> std::string {
     const auto folder = in.files.look_at(place).zookeeper_folder;
     if (!folder.empty()) return ", because " + owned_by_zookeeper(folder) + ".";
-    return objection_to(in, place).empty() ? "." : ", because systemd closes that place to the service.";
+    return objection_to(in, place).empty() ? "." : ", because systemd does not let the service write there.";
   };
   std::vector<std::string> steps;
   if (placed.data_dir != placed.present_dir && !in.files.look_at(placed.present_dir).is_unused)

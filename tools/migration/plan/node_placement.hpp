@@ -20,7 +20,7 @@ struct node_placement {
   bool changes_anything() const { return data_dir != present_dir || log_link != present_log_link; }
 };
 
-/// Applies the options. `leaves_unsafe_places`: what lies in an unsafe place now moves to the service's own directory.
+/// Applies the options. With `leaves_unsafe_places`, files in a place that `objection_to` rejects move to the service's own directory.
 node_placement place_node(const plan_input&, const std::filesystem::path& present_dir, bool leaves_unsafe_places);
 
 /// Why the node must not keep files there, with the remedy. Empty if it may.

@@ -34,6 +34,7 @@ const char* heading_for(plan_kind kind) {
 }  // namespace
 
 std::string plan_text(const migration_plan& plan) {
+  if (plan.kind == plan_kind::nothing && plan.starts_node) return "This machine is migrated already.\n";
   std::string text = heading_for(plan.kind);
   if (plan.kind == plan_kind::nothing) return text;
   for (const auto& step : plan.steps) text += "  - " + step + "\n";

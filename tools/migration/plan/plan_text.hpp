@@ -20,7 +20,7 @@ std::vector<std::string> advice_for_own_start(const plan_input&, const node_conf
 std::string migration_line_text(const plan_input&);
 /// The same for a server that the command cannot stop.
 std::string manual_stop_text(const plan_input&);
-/// What follows an error once the command has begun to stop ZooKeeper. `needs_cancel`: ZooKeeper's folder may be renamed.
+/// The text after an error, once the command has begun to stop ZooKeeper. `needs_cancel`: ZooKeeper's folder may have been renamed.
 std::string recovery_text(const plan_input&, bool needs_cancel);
 
 }  // namespace troupe::migration

@@ -9,7 +9,7 @@ namespace troupe::migration {
 
 namespace {
 
-/// A file may have a line that ZooKeeper never used, so such a property counts only if the process or the operator has it.
+/// A file may have a line that ZooKeeper never used. So a property that widens access is taken only from the process or from -D.
 bool widens_access(const std::string& name, const std::string& value) {
   const auto has = [&](const char* part) { return name.find(part) != std::string::npos; };
   const auto lower = lower_case(value);

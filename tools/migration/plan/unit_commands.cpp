@@ -39,10 +39,10 @@ std::vector<command_words> stop_zookeeper_commands(const systemd_unit& unit) {
   // The stop comes first, because systemd no longer knows the ExecStop of a masked or unlinked unit.
   std::vector<command_words> commands{{"stop", unit.name}, {unit.is_maskable ? "mask" : "disable", unit.name}};
   if (unit.linked_file.empty()) return commands;
-  // With the link restored, the way back is the same as for any other unit. An interrupted run may have left the link deleted.
+  // `disable` deletes the unit's link. The last command restores the link, so that the way back is the same as for any other unit.
+  // The first command does so too, because an interrupted run may have ended between those two.
   const command_words link{"link", unit.linked_file.string()};
   return {link, commands[0], commands[1], link};
-  return commands;
 }
 
 /// For a unit that systemd generates from an init script, `enable --now` starts nothing. Such a unit also counts as active after
@@ -57,8 +57,9 @@ std::string dependencies_text(const std::string& unit, const std::vector<unit_de
   std::set<std::string> names;
   for (const auto& dependency : dependencies) names.insert(dependency.dependent);
   return "these units depend on " + unit + ": " + joined(names, ", ") +
-         ". systemd would stop them together with ZooKeeper, or start ZooKeeper again for them. Remove that dependency "
-         "first, also from the automation that writes these files. Run these lines. They restart no service:\n  " +
+         ". systemd would stop them together with ZooKeeper, or start ZooKeeper again for them. These lines remove the "
+         "dependencies, and restart no service. Run them, and make the same change in any tool that writes these "
+         "files:\n  " +
          joined(dependencies, "\n  ", remove_dependency_line);
 }
 

@@ -19,15 +19,15 @@ struct systemd_unit {
   std::filesystem::path linked_file{};
 };
 
-/// Because of it, systemd would stop another unit together with ZooKeeper's, or start ZooKeeper for that unit.
+/// A dependency that makes systemd stop another unit together with ZooKeeper's, or start ZooKeeper for that unit.
 struct unit_dependency {
   std::string dependent;
   std::filesystem::path file{};  ///< that declares the dependency; empty if it was not found
-  std::string
-      named_as{};  ///< the name or alias of ZooKeeper's unit in that file. Empty: the file is a link in `.requires`
+  /// The name or alias of ZooKeeper's unit in that file. Empty if the file is a link in a folder such as NAME.requires.
+  std::string named_as{};
 };
 
-/// They stop the unit, and keep it from starting at a boot.
+/// The arguments of the systemctl commands that stop the unit and keep it from starting at a boot.
 std::vector<command_words> stop_zookeeper_commands(const systemd_unit&);
 std::string start_zookeeper_line(const systemd_unit&);
 /// One line that names the dependent units, followed by a command that removes each dependency.
