@@ -139,7 +139,7 @@ bool remedy_check::follow_one_finding() {
     std::swap(open.front(), open[other]);
   for (const auto& found : open) {
     const auto result = steps_.follow(found.remedies.at(0), now->view);
-    if (result == remedy_steps::result::unsafe) continue;
+    if (result == remedy_steps::result::not_now) continue;
     if (result == remedy_steps::result::no_machine)
       lacks_machine_ = true;
     else

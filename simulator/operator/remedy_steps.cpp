@@ -44,13 +44,18 @@ std::string counter_of(action what) {
   return std::string("remedy: ") + names.at(static_cast<std::size_t>(what));
 }
 
+bool changes_votes(action what) {
+  return what == action::promote_observer || what == action::add_voter || what == action::equalize_votes;
+}
+
 }  // namespace
 
 remedy_steps::result remedy_steps::follow(const status::remedy& advice, const status::ensemble_view& view) {
   const auto& step = advice.step;
   const bool checks_first = advice.command.find("--safe-to-stop") != std::string::npos;
-  if (checks_first && !is_safe_to_stop(view, step.nodes.at(0))) return result::unsafe;
+  if (checks_first && !is_safe_to_stop(view, step.nodes.at(0))) return result::not_now;
   if (step.what == action::add_voter && spare_machine() == 0) return result::no_machine;
+  if (changes_votes(step.what) && nodes_.leader() == 0) return result::not_now;
   world_.trace([&] { return "---- the operator follows: " + advice.text; });
   if (!take(step, view)) return result::nothing_to_repair;
   world_.count(counter_of(step.what));

@@ -12,7 +12,7 @@ class remedy_steps {
   enum class result : std::uint8_t {
     nothing_to_repair,
     repaired,
-    unsafe,     ///< the command of the remedy refuses to restart the node now
+    not_now,    ///< the command of the remedy refuses to restart the node now, or needs a leader during an election
     no_machine  ///< the seed has no spare machine for another voter
   };
 
