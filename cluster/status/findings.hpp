@@ -16,6 +16,7 @@ struct stop_verdict {
   std::string reason{};
   bool is_transient = false;   ///< the obstacle is a connection that may be back in a moment
   bool cannot_return = false;  ///< the obstacle is the node's restart check, which no waiting cures
+  bool is_unreached = false;   ///< the node is in sync, but could not be asked for its restart check
 };
 
 /// A quorum of the voters serves clients, with a leader or as mirrors of ZooKeeper.
@@ -27,6 +28,8 @@ stop_verdict safe_to_stop(const ensemble_view&, node_id);
 /// Refuses the stop also if the node's last restart check has shown that it could not come back. Ask this only about a node that is in
 /// sync, because any other node may always be stopped for a repair.
 stop_verdict with_restart_check(stop_verdict, const ensemble_view&, node_id);
+/// Adds to the reason that the check was not run, if the node is in sync but its report is missing.
+stop_verdict without_restart_check(stop_verdict, const ensemble_view&, node_id);
 /// With the leader, or as a mirror with ZooKeeper.
 bool is_in_sync(const ensemble_view&, node_id);
 

@@ -73,6 +73,15 @@ stop_verdict with_restart_check(stop_verdict verdict, const ensemble_view& view,
           .cannot_return = true};
 }
 
+stop_verdict without_restart_check(stop_verdict verdict, const ensemble_view& view, node_id id) {
+  verdict.is_unreached = view.report_of(id) == nullptr && is_in_sync(view, id);
+  if (verdict.is_unreached)
+    verdict.reason +=
+        "; its restart check was not run, because this command cannot reach it. Run `troupe node --check` on its "
+        "machine";
+  return verdict;
+}
+
 bool is_in_sync(const ensemble_view& view, node_id id) {
   return view.sync_of(id) == sync_state::in_sync || is_mirror_in_sync(view, id);
 }

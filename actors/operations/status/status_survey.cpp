@@ -274,9 +274,9 @@ status::stop_verdict confirm_safe_to_stop(const status::ensemble_view& first, no
     const auto view = survey_after(pause_ms);
     verdict = status::safe_to_stop(status::with_fresh_reports(view, first), id);
     if (!verdict.safe && attempt < max_attempts) continue;
+    if (!verdict.safe || !checks_restart) return verdict;
     // An election during the question takes the node out of sync for a moment. That must not excuse it from the check.
-    const bool has_check = checks_restart && (is_checked(first) || is_checked(view));
-    if (!verdict.safe || !has_check) return verdict;
+    if (!is_checked(first) && !is_checked(view)) return status::without_restart_check(verdict, view, id);
     if (status::has_fresh_restart_check(view, first, id)) return status::with_restart_check(verdict, view, id);
     if (attempt < max_attempts_with_check) continue;
     verdict.reason += "; its restart check has not ended in time";

@@ -251,6 +251,25 @@ TEST_CASE_FIXTURE(three_machines, "only a restart check that began after the que
   CHECK(timed_out.reason.ends_with("its restart check has not ended in time"));
 }
 
+TEST_CASE_FIXTURE(three_machines, "the verdict says that a node without a report was not checked") {
+  auto first = healthy(2);
+  first.find(1)->report.reset();
+  const auto ask = [&](bool checks_restart) {
+    auto later = first;
+    const auto survey_after = [&](int pause_ms) {
+      for (auto& node : later.nodes)
+        if (node.report) node.report->uptime_ms += pause_ms;
+      return later;
+    };
+    return confirm_safe_to_stop(first, 1, survey_after, checks_restart);
+  };
+  const auto verdict = ask(true);
+  CHECK(verdict.safe);
+  CHECK(verdict.is_unreached);
+  CHECK(verdict.reason.find("its restart check was not run") != std::string::npos);
+  CHECK_FALSE(ask(false).is_unreached);
+}
+
 TEST_CASE_FIXTURE(three_machines, "the restart check counts for a node that is in sync at any time of the question") {
   const auto view_with = [&](status::sync_state sync) {
     auto view = healthy(2);
