@@ -13,7 +13,7 @@ class Rpm(ServicePackage, MachinesTest):
     def install(self):
         shutil.copy(artifacts.artifact(f"troupe-{VERSION}-1.{MACHINE}.rpm"), self.machines.share / "first.rpm")
         needs = {line for line in self.sh(1, "rpm -qp --requires /share/first.rpm").splitlines() if "(" not in line or ".so" in line}
-        self.assertEqual(needs, {"/bin/sh", "/usr/sbin/useradd", "coreutils"})
+        self.assertEqual(needs, {"/bin/sh", "/usr/sbin/useradd", "coreutils", "tar"})
         self.sh(1, "rpm --nodeps --install /share/first.rpm")
 
     def upgrade(self):
