@@ -281,6 +281,8 @@ bool ensemble_operator::may_have_forgotten(node_id id) {
 
 bool ensemble_operator::is_quorum_lost() {
   if (!has_served_ || nodes_.leader() != 0) return false;
+  // The first leader may have stopped before its first transaction. Then there is nothing to recover.
+  if (std::ranges::none_of(nodes_.ids(), [&](node_id id) { return has_data(id); })) return false;
   // An observer may have a newer members record than any node that can be elected.
   auto candidates = nodes_.ids();
   std::erase_if(candidates, [&](node_id id) { return nodes_.at(id).up && !nodes_.at(id).zab->members().may_lead(id); });
