@@ -313,9 +313,9 @@ TEST_CASE("a mirror may stop while a quorum of the other voters is in sync with 
   for (node_id id = 1; id <= 3; ++id) s.report(id).role = node_role::mirror;
   s.report(2).mirror = mirror_problem::not_in_sync;
   CHECK(safe_to_stop(s.view, 2).safe);
-  const auto [safe, reason, is_transient, cannot_return] = safe_to_stop(s.view, 1);
-  CHECK_FALSE(safe);
-  CHECK(reason.find("troupe migrate status") != std::string::npos);
+  const auto verdict = safe_to_stop(s.view, 1);
+  CHECK_FALSE(verdict.safe);
+  CHECK(verdict.reason.find("troupe migrate status") != std::string::npos);
 }
 
 TEST_CASE("no remedy removes a member while the nodes mirror ZooKeeper") {
@@ -334,9 +334,9 @@ TEST_CASE("a follower of release 0.2 whose leader was not asked does not mean th
   s.view.self = 0;
   s.view.find(1)->report = node_report{.id = 1, .known_level = 4};
   s.report(1).role = node_role::follower;
-  const auto [safe, reason, is_transient, cannot_return] = safe_to_stop(s.view, 1);
-  CHECK_FALSE(safe);
-  CHECK(reason.find("--server") != std::string::npos);
+  const auto verdict = safe_to_stop(s.view, 1);
+  CHECK_FALSE(verdict.safe);
+  CHECK(verdict.reason.find("--server") != std::string::npos);
 }
 
 TEST_CASE("a node that only the viewing node cannot reach is not down") {
