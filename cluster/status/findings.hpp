@@ -28,7 +28,8 @@ stop_verdict safe_to_stop(const ensemble_view&, node_id);
 /// Refuses the stop also if the node's last restart check has shown that it could not come back. Ask this only about a node that is in
 /// sync, because any other node may always be stopped for a repair.
 stop_verdict with_restart_check(stop_verdict, const ensemble_view&, node_id);
-/// Adds to the reason that the check was not run, if the node is in sync but its report is missing.
+/// Use this when there is no restart check to judge. If the node is in sync but could not be reached, this sets `is_unreached`, and
+/// `reason` then tells the operator to run the check on the node's machine. `safe` does not change.
 stop_verdict without_restart_check(stop_verdict, const ensemble_view&, node_id);
 /// With the leader, or as a mirror with ZooKeeper.
 bool is_in_sync(const ensemble_view&, node_id);
