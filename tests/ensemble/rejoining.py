@@ -45,7 +45,9 @@ class Rejoining(ChangingTest):
 
     def test_status_sends_a_node_that_was_restored_by_itself_back_to_the_quorum(self):
         e = self.restore_node_3_by_itself()
-        wait_for_finding(self.file(1), "node-down", "ensemble id mismatch")
+        # Each node learns the cause when it next dials node 3. `--dir` shows the view of the leader, which may be node 1 or node 2.
+        for node in 1, 2:
+            wait_for_finding(self.file(node), "node-down", "ensemble id mismatch")
         wait_for_finding(self.file(3), "no-quorum", "node 1 belongs to")
         outvoted = wait_for_finding(self.file(3), "no-quorum", "node 2 belongs to")
         _, keep_own_data, repeat_restore = outvoted["remedies"]
