@@ -43,6 +43,14 @@ auto nested(Outer outer, Inner inner) {
   return [ outer, inner ](auto& config) -> auto& { return config.*outer.*inner; };
 }
 
+/// What makes a running node use a new value of a key.
+enum class applied_by {
+  restart,
+  reload,
+  reload_while_set,   ///< A reload exchanges the value, but only a restart adds or removes the key.
+  restart_to_enable,  ///< Only a start reads the key, so a running node needs nothing when it becomes false.
+};
+
 template <class Config>
 struct key {
   /// `member`: where the value is stored. `type`: one of value_types.hpp. `fallback`: the default, either a value or
@@ -94,10 +102,18 @@ struct key {
     return result;
   }
 
+  /// For a key that does not always need a restart. A hook of the node's reloader must apply it.
+  key reloaded(applied_by how = applied_by::reload) const {
+    auto result = *this;
+    result.applied = how;
+    return result;
+  }
+
   std::string name;
   std::string description;
   std::string default_text;
   bool is_hidden = false;
+  applied_by applied = applied_by::restart;
   std::function<problem(const caf::config_value&, Config&)> parse;
   std::function<std::string(const Config&)> print;  ///< in the file's syntax; empty: the key is not set
   // The following are null where they do not apply.
@@ -119,6 +135,10 @@ const key<Config>* find_key(const table<Config>& rows, const std::string& name) 
     if (row.name == name) return &row;
   return nullptr;
 }
+
+/// Whether a running node gets this change only by a restart. The values are as `print` returns them. A name that is not in
+/// node_keys(), such as "backup.to" or one of CAF's, needs a restart.
+bool needs_restart(const std::string& name, const std::string& before, const std::string& after);
 
 template <class Config>
 void set_defaults(const table<Config>& rows, Config& config) {

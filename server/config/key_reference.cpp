@@ -41,11 +41,26 @@ void replace_generated(std::string& page, const std::string& source, const std::
   page.replace(begin, end - begin, begin_mark + "\n" + text + "\n");
 }
 
+std::string applied_text(applied_by how) {
+  switch (how) {
+    case applied_by::reload:
+      return "no";
+    case applied_by::reload_while_set:
+      return "to add or remove";
+    case applied_by::restart_to_enable:
+      return "to turn on";
+    case applied_by::restart:
+      break;
+  }
+  return "yes";
+}
+
 template <class Config>
 void replace_table(std::string& page, const std::string& source, const table<Config>& rows) {
-  std::string text = "| key | default | description |\n|---|---|---|\n";
+  std::string text = "| key | default | restart | description |\n|---|---|---|---|\n";
   for (const auto& row : rows)
-    text += "| `" + row.name + "` | " + table_cell(row.default_text) + " | " + table_cell(row.description) + " |\n";
+    text += "| `" + row.name + "` | " + table_cell(row.default_text) + " | " + applied_text(row.applied) + " | " +
+            table_cell(row.description) + " |\n";
   replace_generated(page, source, text);
 }
 

@@ -1,4 +1,4 @@
-/// The keys of the group [troupe]. Each row is: name, member, type, default, description.
+/// The keys of the group [troupe]. Each row is: name, member, type, default, description. A key needs a restart unless it is `reloaded`.
 /// After a change here, regenerate the reference: see README.md.
 
 #include <openssl/evp.h>
@@ -76,34 +76,34 @@ table<node_config> make_node_keys() {
       {"secure-client-address", &c::secure_client_address, host_name,
        derived<c>{"`client-address`", [](c& config) { config.secure_client_address = config.client_address; }},
        "Address on which `secure-client-port` listens."},
-      {"tls-certificate", nested(&c::tls, &pem::certificate), pem_file, unset{},
+      key<c>{"tls-certificate", nested(&c::tls, &pem::certificate), pem_file, unset{},
        "PEM file with the node's certificate, followed by any intermediate certificates, or a JKS or PKCS#12 "
-       "[key store](security.md#key-stores-and-passwords). Required if a port uses TLS."},
-      {"tls-key", nested(&c::tls, &pem::key), pem_file,
+       "[key store](security.md#key-stores-and-passwords). Required if a port uses TLS."}.reloaded(),
+      key<c>{"tls-key", nested(&c::tls, &pem::key), pem_file,
        derived<c>{"`tls-certificate`", [](c& config) { config.tls.key = config.tls.certificate; }},
-       "PEM file with the private key of `tls-certificate`."},
+       "PEM file with the private key of `tls-certificate`."}.reloaded(),
       key<c>{"tls-key-password", nested(&c::tls, &pem::key_password), password, unset{},
-       "Password of the key store or of the encrypted PEM key."}.hidden(),
-      {"tls-key-password-file", nested(&c::tls, &pem::key_password_file), file_path{}, unset{},
-       "File that contains `tls-key-password`. It takes precedence over that key."},
-      {"tls-ca", nested(&c::tls, &pem::authorities), pem_file, unset{},
-       "PEM file or trust store with the CA certificates that sign client certificates."},
+       "Password of the key store or of the encrypted PEM key."}.hidden().reloaded(),
+      key<c>{"tls-key-password-file", nested(&c::tls, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `tls-key-password`. It takes precedence over that key."}.reloaded(),
+      key<c>{"tls-ca", nested(&c::tls, &pem::authorities), pem_file, unset{},
+       "PEM file or trust store with the CA certificates that sign client certificates."}.reloaded(),
       key<c>{"tls-ca-password", nested(&c::tls, &pem::authorities_password), password, unset{},
-       "Password of the trust store `tls-ca`."}.hidden(),
-      {"tls-ca-password-file", nested(&c::tls, &pem::authorities_password_file), file_path{}, unset{},
-       "File that contains `tls-ca-password`. It takes precedence over that key."},
-      {"tls-crl", nested(&c::tls, &pem::revocation_lists), file_path{}, unset{},
+       "Password of the trust store `tls-ca`."}.hidden().reloaded(),
+      key<c>{"tls-ca-password-file", nested(&c::tls, &pem::authorities_password_file), file_path{}, unset{},
+       "File that contains `tls-ca-password`. It takes precedence over that key."}.reloaded(),
+      key<c>{"tls-crl", nested(&c::tls, &pem::revocation_lists), file_path{}, unset{},
        "File with [certificate revocation lists](security.md#revoking-certificates), in PEM or DER. They apply at every "
-       "port, including the peer port."},
+       "port, including the peer port."}.reloaded(),
       key<c>{"tls-client-certificates", nested(&c::tls, &pem::of_clients),
        choice<tls::demand>{{{"need", tls::demand::need}, {"want", tls::demand::want}, {"none", tls::demand::none}}},
        derived<c>{"\"need\" if `tls-ca` is set", require_certificates_if_ca_is_set},
        "Whether TLS clients must present a certificate. \"need\" requires a certificate, \"want\" makes it optional, and "
-       "\"none\" does not ask for one."}.printed_if(&c::speaks_tls),
-      {"tls-protocols", nested(&c::tls, &pem::protocols), tls_versions, strings{},
-       "TLS versions that clients may use, of \"TLSv1.2\" and \"TLSv1.3\". An empty list allows both."},
-      {"tls-ciphers", nested(&c::tls, &pem::ciphers), cipher_suites, strings{},
-       "Cipher suites that clients may use, by their IANA names. An empty list allows OpenSSL's defaults."},
+       "\"none\" does not ask for one."}.printed_if(&c::speaks_tls).reloaded(),
+      key<c>{"tls-protocols", nested(&c::tls, &pem::protocols), tls_versions, strings{},
+       "TLS versions that clients may use, of \"TLSv1.2\" and \"TLSv1.3\". An empty list allows both."}.reloaded(),
+      key<c>{"tls-ciphers", nested(&c::tls, &pem::ciphers), cipher_suites, strings{},
+       "Cipher suites that clients may use, by their IANA names. An empty list allows OpenSSL's defaults."}.reloaded(),
       {"actor-port", &c::actor_port, port_number, 0,
        "Port for actor clients (`schema/client.capnp`). 0 disables the port. The limits on connections and requests "
        "apply separately to this port and to the client port."},
@@ -125,16 +125,16 @@ table<node_config> make_node_keys() {
        "If true, `http-port` uses TLS."},
       {"http-tls-required", &c::http_tls_required, boolean{}, true,
        "If false, a port with `http-tls` also accepts plain HTTP."},
-      {"http-certificate", nested(&c::http_identity, &pem::certificate), pem_file,
+      key<c>{"http-certificate", nested(&c::http_identity, &pem::certificate), pem_file,
        unset{"`tls-certificate`, with its key and password"},
-       "PEM file or key store with the certificate that `http-port` presents."},
-      {"http-key", nested(&c::http_identity, &pem::key), pem_file,
+       "PEM file or key store with the certificate that `http-port` presents."}.reloaded(),
+      key<c>{"http-key", nested(&c::http_identity, &pem::key), pem_file,
        derived<c>{"`http-certificate`", [](c& config) { config.http_identity.key = config.http_identity.certificate; }},
-       "PEM file with the private key of `http-certificate`."},
+       "PEM file with the private key of `http-certificate`."}.reloaded(),
       key<c>{"http-key-password", nested(&c::http_identity, &pem::key_password), password, unset{},
-       "Password of the key store `http-certificate` or of the encrypted `http-key`."}.hidden(),
-      {"http-key-password-file", nested(&c::http_identity, &pem::key_password_file), file_path{}, unset{},
-       "File that contains `http-key-password`. It takes precedence over that key."},
+       "Password of the key store `http-certificate` or of the encrypted `http-key`."}.hidden().reloaded(),
+      key<c>{"http-key-password-file", nested(&c::http_identity, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `http-key-password`. It takes precedence over that key."}.reloaded(),
       {"http-commands-path", &c::http_commands_path,
        string_value{"a path such as \"/commands\", without a slash at its end", is_url_path}, "/commands",
        "URL path of the admin commands. ZooKeeper calls it `admin.commandURL`."},
@@ -154,34 +154,34 @@ table<node_config> make_node_keys() {
        "Address on which `metrics-port` and `secure-metrics-port` listen."},
       {"secure-metrics-port", &c::secure_metrics_port, port_number, 0,
        "The same as `metrics-port`, with TLS. If both are equal, one port accepts both. 0 disables the port."},
-      {"metrics-certificate", nested(&c::metrics_tls, &pem::certificate), pem_file, unset{},
-       "PEM file or key store with the certificate of `secure-metrics-port`."},
-      {"metrics-key", nested(&c::metrics_tls, &pem::key), pem_file,
+      key<c>{"metrics-certificate", nested(&c::metrics_tls, &pem::certificate), pem_file, unset{},
+       "PEM file or key store with the certificate of `secure-metrics-port`."}.reloaded(),
+      key<c>{"metrics-key", nested(&c::metrics_tls, &pem::key), pem_file,
        derived<c>{"`metrics-certificate`", [](c& config) { config.metrics_tls.key = config.metrics_tls.certificate; }},
-       "PEM file with the private key of `metrics-certificate`."},
+       "PEM file with the private key of `metrics-certificate`."}.reloaded(),
       key<c>{"metrics-key-password", nested(&c::metrics_tls, &pem::key_password), password, unset{},
-       "Password of the key store `metrics-certificate` or of the encrypted `metrics-key`."}.hidden(),
-      {"metrics-ca", nested(&c::metrics_tls, &pem::authorities), pem_file, unset{},
-       "If set, callers of `secure-metrics-port` need a certificate of a CA in this file."},
+       "Password of the key store `metrics-certificate` or of the encrypted `metrics-key`."}.hidden().reloaded(),
+      key<c>{"metrics-ca", nested(&c::metrics_tls, &pem::authorities), pem_file, unset{},
+       "If set, callers of `secure-metrics-port` need a certificate of a CA in this file."}.reloaded(),
       key<c>{"metrics-ca-password", nested(&c::metrics_tls, &pem::authorities_password), password, unset{},
-       "Password of the trust store `metrics-ca`."}.hidden(),
+       "Password of the trust store `metrics-ca`."}.hidden().reloaded(),
 
       // ---- peers
       {"peer-address", &c::peer_address, host_and_port{}, unset{"this node's address in `members`"},
        "The \"host:port\" on which to listen for peers. If the node's host name resolves to 127.0.1.1 on its own machine, "
        "as on Debian, other nodes cannot connect: set \"0.0.0.0:2681\"."},
-      {"members", &c::members, member_list{}, unset{"none (standalone)"},
+      key<c>{"members", &c::members, member_list{}, unset{"none (standalone)"},
        "Nodes of the ensemble, as a list of maps with the keys `id`, `address` (\"host:port\" for peers), `role` "
        "(\"voter\", the default, or \"observer\"), `weight` (default 1) and `group`. With groups, a quorum is a majority "
        "of the groups, each with a majority of its own voters. `election-port` and `clients` (\"host:port\") are only shown, in "
-       "[/zookeeper/config](clients.md#zookeeperconfig)."},
+       "[/zookeeper/config](clients.md#zookeeperconfig)."}.reloaded(),
       {"leader-priority", &c::leader_priority, integer{0, 100}, 0,
        "From 0 to 100. Leadership [returns](ensembles.md#preferred-leader) to the healthy voter with the highest value."},
-      {"auto-bootstrap", &c::auto_bootstrap, boolean{}, true,
+      key<c>{"auto-bootstrap", &c::auto_bootstrap, boolean{}, true,
        "If false, nodes without data [bootstrap](ensembles.md#bootstrap) a new ensemble only if they are started with "
-       "`--new`."},
-      {"members-from-file", &c::members_from_file, boolean{}, false,
-       "If true, the ensemble [follows an edit](ensembles.md#by-editing-the-files) of `members` once a quorum has it."},
+       "`--new`."}.reloaded(applied_by::restart_to_enable),
+      key<c>{"members-from-file", &c::members_from_file, boolean{}, false,
+       "If true, the ensemble [follows an edit](ensembles.md#by-editing-the-files) of `members` once a quorum has it."}.reloaded(),
       {"reconfig", &c::reconfig, boolean{}, true,
        "If false, `reconfig` requests fail with RECONFIGDISABLED, except those of `troupe member` with the `peer-secret`."},
       {"peer-secret", &c::link_secret, file_path{}, unset{},
@@ -193,26 +193,26 @@ table<node_config> make_node_keys() {
       {"peer-secret-required", &c::link_secret_required, boolean{}, true,
        "If false, peers without the secret are also accepted, as during its rollout. Unless this key is false, a peer port "
        "beyond loopback needs `peer-secret` or `peer-tls-certificate`."},
-      {"peer-tls-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
+      key<c>{"peer-tls-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
        "PEM file with this node's certificate for [TLS between nodes](security.md#peer-connections), followed by any "
-       "intermediate certificates, or a JKS or PKCS#12 key store."},
-      {"peer-tls-key", nested(&c::link_tls, &pem::key), pem_file,
+       "intermediate certificates, or a JKS or PKCS#12 key store."}.reloaded(applied_by::reload_while_set),
+      key<c>{"peer-tls-key", nested(&c::link_tls, &pem::key), pem_file,
        derived<c>{"`peer-tls-certificate`", [](c& config) { config.link_tls.key = config.link_tls.certificate; }},
-       "PEM file with the private key of `peer-tls-certificate`."},
+       "PEM file with the private key of `peer-tls-certificate`."}.reloaded(),
       key<c>{"peer-tls-key-password", nested(&c::link_tls, &pem::key_password), password, unset{},
-       "Password of the key store `peer-tls-certificate` or of the encrypted `peer-tls-key`."}.hidden(),
-      {"peer-tls-key-password-file", nested(&c::link_tls, &pem::key_password_file), file_path{}, unset{},
-       "File that contains `peer-tls-key-password`. It takes precedence over that key."},
-      {"peer-tls-ca", nested(&c::link_tls, &pem::authorities), pem_file, unset{},
-       "PEM file or trust store with the CA certificates that sign node certificates. Required with `peer-tls-certificate`."},
+       "Password of the key store `peer-tls-certificate` or of the encrypted `peer-tls-key`."}.hidden().reloaded(),
+      key<c>{"peer-tls-key-password-file", nested(&c::link_tls, &pem::key_password_file), file_path{}, unset{},
+       "File that contains `peer-tls-key-password`. It takes precedence over that key."}.reloaded(),
+      key<c>{"peer-tls-ca", nested(&c::link_tls, &pem::authorities), pem_file, unset{},
+       "PEM file or trust store with the CA certificates that sign node certificates. Required with `peer-tls-certificate`."}.reloaded(),
       key<c>{"peer-tls-ca-password", nested(&c::link_tls, &pem::authorities_password), password, unset{},
-       "Password of the trust store `peer-tls-ca`."}.hidden(),
-      {"peer-tls-ca-password-file", nested(&c::link_tls, &pem::authorities_password_file), file_path{}, unset{},
-       "File that contains `peer-tls-ca-password`. It takes precedence over that key."},
-      {"peer-tls-protocols", nested(&c::link_tls, &pem::protocols), tls_versions, strings{},
-       "As `tls-protocols`, between nodes."},
-      {"peer-tls-ciphers", nested(&c::link_tls, &pem::ciphers), cipher_suites, strings{},
-       "As `tls-ciphers`, between nodes."},
+       "Password of the trust store `peer-tls-ca`."}.hidden().reloaded(),
+      key<c>{"peer-tls-ca-password-file", nested(&c::link_tls, &pem::authorities_password_file), file_path{}, unset{},
+       "File that contains `peer-tls-ca-password`. It takes precedence over that key."}.reloaded(),
+      key<c>{"peer-tls-protocols", nested(&c::link_tls, &pem::protocols), tls_versions, strings{},
+       "As `tls-protocols`, between nodes."}.reloaded(),
+      key<c>{"peer-tls-ciphers", nested(&c::link_tls, &pem::ciphers), cipher_suites, strings{},
+       "As `tls-ciphers`, between nodes."}.reloaded(),
       {"peer-tls-verify-names", &c::link_verifies_names, boolean{}, true,
        "If false, a peer's certificate need not name its host, so any certificate from `peer-tls-ca` passes as a node's."},
       {"peer-tls-required", &c::link_tls_required, boolean{}, true,
@@ -320,24 +320,24 @@ table<node_config> make_node_keys() {
        "value on all nodes."},
 
       // ---- limits
-      {"max-client-connections", &c::max_client_connections, integer{0, 1'000'000}, 60,
-       "Maximum number of connections from one client address. 0 means no limit, which is what `troupe up` sets."},
+      key<c>{"max-client-connections", &c::max_client_connections, integer{0, 1'000'000}, 60,
+       "Maximum number of connections from one client address. 0 means no limit, which is what `troupe up` sets."}.reloaded(),
       {"max-connections", &c::max_connections, integer{1, 1'000'000}, 50'000,
        "Maximum total number of client connections. The node lowers it to what `ulimit -n` allows."},
-      {"max-outstanding", &c::max_outstanding, integer{1, 100'000'000}, 20'000,
+      key<c>{"max-outstanding", &c::max_outstanding, integer{1, 100'000'000}, 20'000,
        "Maximum number of requests in progress on this node. At the limit, the node stops reading from clients. A "
-       "sixteenth is reserved for connections with few requests."},
+       "sixteenth is reserved for connections with few requests."}.reloaded(),
       {"max-request-size", &c::max_request_bytes, byte_size{kib, gateway::largest_frame}, zk::max_frame,
        "Maximum size of a client's request frame, up to \"60MiB\". ZooKeeper calls it `jute.maxbuffer`. With "
        "`clickhouse-keeper` and without `mirror`, the default is \"16MiB\"."},
       {"max-identities", &c::max_identities, integer{1, 10'000}, 64,
        "Maximum number of identities, of 64 bytes on average, that a connection can add with `addauth`. One more is "
        "refused with AUTHFAILED, which closes the connection and is final for Java clients."},
-      {"limits", &c::limits, limit_list{}, unset{"[]"},
+      key<c>{"limits", &c::limits, limit_list{}, unset{"[]"},
        "[Limits per tenant](limits.md), as a list of maps with the keys `tenant`, `requests`, `bytes`, `watches` and "
-       "`connections`."},
-      {"slow-request", &c::slow_request_ms, duration{1, day_ms}, second_ms,
-       "Requests that take longer are reported in the server log, at most one per second."},
+       "`connections`."}.reloaded(),
+      key<c>{"slow-request", &c::slow_request_ms, duration{1, day_ms}, second_ms,
+       "Requests that take longer are reported in the server log, at most one per second."}.reloaded(),
       {"four-letter-words", &c::four_letter_words,
        string_list{"a list of four-letter words such as [\"srvr\", \"mntr\"], or [\"*\"] for all", is_four_letter_word},
        admin::words_without_paths(),
@@ -354,10 +354,10 @@ table<node_config> make_node_keys() {
        "the server log. Set the same value on all nodes, because the leader's value applies."},
 
       // ---- authentication and audit
-      {"super-digest", &c::super_digest, super_digest{}, unset{},
+      key<c>{"super-digest", &c::super_digest, super_digest{}, unset{},
        "\"USER:HASH\" of the superuser, whom no ACL restricts. As in ZooKeeper's superDigest, HASH is the base64 of the "
        "hash of \"USER:PASSWORD\": `printf super:PASSWORD | openssl sha1 -binary | base64`. The client authenticates "
-       "with `addauth digest super:PASSWORD`."},
+       "with `addauth digest super:PASSWORD`."}.reloaded(),
       {"digest-algorithm", &c::digest_algorithm,
        string_value{"a hash algorithm such as \"sha1\", \"sha256\" or \"sha3-256\"", is_hash_algorithm}, "sha1",
        "Hash of the identities of scheme digest, such as \"sha256\" or \"sha3-256\". Set the same value on all nodes. After a "
@@ -377,20 +377,20 @@ table<node_config> make_node_keys() {
        string_list{"a list of authentication schemes, \"digest\", \"sasl\" and \"x509\"", is_auth_scheme}, strings{},
        "Any of \"digest\", \"sasl\" and \"x509\". If the list is not empty, a client that sends a request before it has "
        "authenticated with one of these schemes is disconnected with SESSIONCLOSEDREQUIRESASLAUTH."},
-      {"sasl-users", &c::sasl_users, file_path{}, unset{},
+      key<c>{"sasl-users", &c::sasl_users, file_path{}, unset{},
        "JAAS file with the users of [SASL DIGEST-MD5](security.md#sasl-with-passwords), or with the keytab for Kerberos. "
-       "SIGHUP reloads the users and the superusers."},
-      {"sasl-section", &c::sasl_section, string_value{"the name of a section, a string"}, "Server",
-       "Section of `sasl-users` that the node reads."},
+       "SIGHUP reloads the users and the superusers."}.reloaded(),
+      key<c>{"sasl-section", &c::sasl_section, string_value{"the name of a section, a string"}, "Server",
+       "Section of `sasl-users` that the node reads."}.reloaded(),
       key<c>{"jaas-properties", &c::jaas_properties, definition_list{{"a list such as [\"NAME=VALUE\"]"}}, unset{},
-       "Values for `${NAME}` in JAAS files, as a list of \"NAME=VALUE\"."}.hidden(),
+       "Values for `${NAME}` in JAAS files, as a list of \"NAME=VALUE\"."}.hidden().reloaded(),
       {"sasl-allow-failed-clients", &c::allows_failed_sasl, boolean{}, false,
        "If true, a client whose SASL login fails stays connected without that identity, unless `enforce-auth-schemes` has "
        "\"sasl\"."},
-      {"sasl-super-user", &c::sasl_super_user, string_value{"the name of a user, a string"}, unset{},
-       "The SASL identity, of DIGEST-MD5 or Kerberos, that is a superuser."},
-      {"sasl-super-users", &c::more_sasl_super_users, string_list{"a list of names of users"}, strings{},
-       "Further SASL identities that are superusers."},
+      key<c>{"sasl-super-user", &c::sasl_super_user, string_value{"the name of a user, a string"}, unset{},
+       "The SASL identity, of DIGEST-MD5 or Kerberos, that is a superuser."}.reloaded(),
+      key<c>{"sasl-super-users", &c::more_sasl_super_users, string_list{"a list of names of users"}, strings{},
+       "Further SASL identities that are superusers."}.reloaded(),
       {"kerberos-keytab", &c::kerberos_keytab, file_path{}, unset{"`keyTab` in `sasl-users`"},
        "Keytab with the key of the service, which enables [Kerberos](security.md#kerberos) logins."},
       {"kerberos-principal", &c::kerberos_principal, string_value{"a principal such as \"zookeeper/HOST@REALM\""},
@@ -405,10 +405,10 @@ table<node_config> make_node_keys() {
        "If true, a Kerberos identity omits the \"/host\" of its principal."},
       {"kerberos-remove-realm", nested(&c::kerberos_identities, &kerberos::identity_settings::removes_realm), boolean{}, false,
        "If true, a Kerberos identity omits the \"@REALM\" of its principal."},
-      {"x509-super-user", &c::x509_super_user,
+      key<c>{"x509-super-user", &c::x509_super_user,
        string_value{"a name as whoAmI reports it, such as \"CN=admin,O=Example\"", is_certificate_subject}, unset{},
        "Subject of the [client certificate](security.md#certificates-as-identities) whose owner is a superuser, such as "
-       "\"CN=admin\"."},
+       "\"CN=admin\"."}.reloaded(),
       {"audit", &c::audit_file, file_path{"the path of a file, or \"log\"", "log"}, unset{},
        "File for the [audit log](security.md#audit-log) of writes, sign-ins and refusals. \"log\" means the server log."},
       {"audit-format", &c::audit_form,
@@ -450,10 +450,10 @@ table<node_config> make_node_keys() {
        "node's affinity and cgroup allow. A gain from more threads is [not measured](benchmarks.md#many-cores)."},
       {"host-actors-on-io-thread", &c::host_actors_on_io_thread, boolean{}, true,
        "If false, the actors on the request path run on CAF's worker threads instead of the I/O thread."},
-      {"log-level", &c::log_level,
+      key<c>{"log-level", &c::log_level,
        choice<std::string>{{{"trace", "trace"}, {"debug", "debug"}, {"info", "info"}, {"warn", "warn"}, {"error", "error"}}},
        "info",
-       "Level of the server log: \"trace\", \"debug\", \"info\", \"warn\" or \"error\"."},
+       "Level of the server log: \"trace\", \"debug\", \"info\", \"warn\" or \"error\"."}.reloaded(),
       {"log-format", &c::log_format, choice<std::string>{{{"text", "text"}, {"json", "json"}}}, "text",
        "Format of the server log: \"text\", or \"json\" for one object per line with `time` (UTC), `level` and `message`. "
        "Errors in the configuration and crash messages are always text."},
@@ -468,6 +468,15 @@ table<node_config> make_node_keys() {
 const table<node_config>& node_keys() {
   static const auto rows = make_node_keys();
   return rows;
+}
+
+bool needs_restart(const std::string& name, const std::string& before, const std::string& after) {
+  if (before == after) return false;
+  const auto* row = find_key(node_keys(), name);
+  if (row == nullptr || row->applied == applied_by::restart) return true;
+  if (row->applied == applied_by::reload_while_set) return before.empty() || after.empty();
+  // Nodes without data that wait for `--new` must start again before they bootstrap.
+  return row->applied == applied_by::restart_to_enable && after != "false";
 }
 
 }  // namespace troupe::keys

@@ -380,7 +380,7 @@ class node_process {
   }
 
   void add_reload_hooks(reloader& reload, const node_tls& tls) {
-    reload.add("the log level", set_log_level, {"log-level"});
+    reload.add("the log level", set_log_level);
     tls.add_hooks(reload);
     const auto send_accounts = [this, jaas_file = config_.sasl_users](const node_config& fresh) mutable {
       // With a zoo.cfg, a JAAS file without the section means "no SASL". A file that is being rewritten looks the same.
@@ -397,22 +397,19 @@ class node_process {
       all_.commit.send(std::move(accounts));
       jaas_file = fresh.sasl_users;
     };
-    reload.add("users and superusers", send_accounts,
-               {"sasl-users", "sasl-section", "jaas-properties", "sasl-super-user", "sasl-super-users", "super-digest",
-                "x509-super-user"});
+    reload.add("users and superusers", send_accounts);
     const auto send_limits = [this](const node_config& fresh) {
       all_.commit.send(msg::tenant_limits{fresh.limits});
       send_to_all(all_.gateways_of_both_ports(),
                   gateway::reloaded{fresh.max_client_connections, fresh.max_outstanding, fresh.slow_request_ms});
     };
-    reload.add("the limits on clients", send_limits,
-               {"limits", "max-client-connections", "max-outstanding", "slow-request"});
+    reload.add("the limits on clients", send_limits);
     const auto send_members = [this](const node_config& fresh) {
       all_.broadcast.send(listed_members_of(fresh));
       all_.commit.send(listed_members_of(fresh));
       all_.status.send(listed_members_of(fresh));
     };
-    reload.add("the list of members", send_members, {"members-from-file"});
+    reload.add("the list of members", send_members);
   }
 
   void start_actors() {

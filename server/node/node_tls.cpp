@@ -67,41 +67,33 @@ node_tls::node_tls(const node_config& c, node_stats& stats, audit::trail* audit,
 }
 
 void node_tls::add_hooks(reloader& reload) const {
-  std::vector<std::string> keys{"tls-certificate", "tls-key",         "tls-key-password",     "tls-key-password-file",
-                                "tls-ca",          "tls-ca-password", "tls-ca-password-file", "tls-client-certificates",
-                                "tls-protocols",   "tls-ciphers"};
   if (of_clients_) {
     const auto apply = [certificates = of_clients_](const node_config& fresh) { certificates->reload(fresh.tls); };
-    reload.add("TLS for clients", apply, keys);
+    reload.add("TLS for clients", apply);
   }
   if (of_http_) {
     const auto apply = [certificates = of_http_, console = config_.has_console()](node_config fresh) {
       fresh.console = console;  // changes only with a restart
       certificates->reload(fresh.http_tls_settings());
     };
-    keys.insert(keys.end(), {"http-certificate", "http-key", "http-key-password", "http-key-password-file"});
-    reload.add("TLS for HTTP", apply, keys);
+    reload.add("TLS for HTTP", apply);
   }
   if (of_metrics_) {
     const auto apply = [certificates = of_metrics_](const node_config& fresh) {
       certificates->reload(fresh.metrics_tls);
     };
-    reload.add("TLS for metrics", apply,
-               {"metrics-certificate", "metrics-key", "metrics-key-password", "metrics-ca", "metrics-ca-password"});
+    reload.add("TLS for metrics", apply);
   }
   if (of_links_) {
     const auto apply = [certificates = of_links_](const node_config& fresh) { certificates->reload(fresh.link_tls); };
-    reload.add(
-        "TLS between nodes", apply,
-        {"peer-tls-certificate", "peer-tls-key", "peer-tls-key-password", "peer-tls-key-password-file", "peer-tls-ca",
-         "peer-tls-ca-password", "peer-tls-ca-password-file", "peer-tls-protocols", "peer-tls-ciphers"});
+    reload.add("TLS between nodes", apply);
   }
   if (all_.empty()) return;
   // This hook comes last, because the lists are verified with the CAs that the others have loaded.
   const auto read_lists = [revoked = revoked_, all = all_](const node_config& fresh) {
     revoked->read(fresh.tls.revocation_lists, tls::authorities_of(all));
   };
-  reload.add("the revocation lists", read_lists, {"tls-crl"});
+  reload.add("the revocation lists", read_lists);
 }
 
 void node_tls::serve(caf::actor_system& system, node_ports& ports, const gateway_inbox& of_clients,

@@ -22,10 +22,7 @@ reloader::~reloader() {
   thread_.join();
 }
 
-void reloader::add(std::string what, hook apply, const std::vector<std::string>& keys) {
-  hooks_.push_back({std::move(what), std::move(apply)});
-  reloaded_keys_.insert(keys.begin(), keys.end());
-}
+void reloader::add(std::string what, hook apply) { hooks_.push_back({std::move(what), std::move(apply)}); }
 
 void reloader::request() {
   {
@@ -89,13 +86,12 @@ void reloader::reload() {
 
 void reloader::warn_of_other_changes(const node_config& fresh) const {
   for (const auto& row : keys::node_keys()) {
-    if (reloaded_keys_.contains(row.name) || row.print(fresh) == row.print(source_.at_start)) continue;
-    if (row.name == "members" && fresh.members_from_file) continue;
-    if (row.name == "auto-bootstrap" && !fresh.auto_bootstrap) continue;  // It matters only at a start without data.
-    if (row.name == "members")
-      spdlog::info("reload: 'members' is read at the next start; only `troupe member` changes a running ensemble");
-    else
+    const auto before = row.print(source_.at_start);
+    const auto after = row.print(fresh);
+    if (keys::needs_restart(row.name, before, after))
       spdlog::warn(fmt::format("reload: '{}' has changed, which needs a restart", row.name));
+    if (row.name == "members" && before != after && !fresh.members_from_file)
+      spdlog::info("reload: 'members' is read at the next start; only `troupe member` changes a running ensemble");
   }
 }
 

@@ -6,7 +6,6 @@
 #include <condition_variable>
 #include <functional>
 #include <mutex>
-#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -35,9 +34,8 @@ class reloader {
   reloader(const reloader&) = delete;
   reloader& operator=(const reloader&) = delete;
 
-  /// Call it before the first request. `what` names the hook in the log. `keys` are the configuration keys that the hook
-  /// applies; a change of any other key is logged as needing a restart.
-  void add(std::string what, hook, const std::vector<std::string>& keys = {});
+  /// Call it before the first request. `what` names the hook in the log. The table of keys marks the keys that the hooks apply.
+  void add(std::string what, hook);
 
   /// Does not block. Requests that arrive during a reload cause one more.
   void request();
@@ -58,7 +56,6 @@ class reloader {
 
   const reload_source& source_;
   std::vector<named_hook> hooks_;
-  std::set<std::string> reloaded_keys_;
 
   std::mutex mutex_;  ///< guards the two flags and the inspection
   std::condition_variable changed_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "server/config/key.hpp"
 
 namespace troupe::tools::deployment {
 
@@ -12,22 +13,6 @@ template <class Value>
 Value value_or_empty(const std::map<std::string, Value>& values, const std::string& key) {
   const auto found = values.find(key);
   return found == values.end() ? Value{} : found->second;
-}
-
-/// The keys for which a node registers a hook with its reloader. An unknown key counts as needing a restart, which is always correct.
-bool is_applied_by_reload(const std::string& key, const setting& before, const setting& after) {
-  static const std::set<std::string> reloaded{"log-level",         "sasl-users",      "sasl-section",
-                                              "jaas-properties",   "sasl-super-user", "sasl-super-users",
-                                              "super-digest",      "x509-super-user", "limits",
-                                              "max-outstanding",   "slow-request",    "max-client-connections",
-                                              "members-from-file", "members",         "tls-crl"};
-  if (reloaded.contains(key)) return true;
-  // A node that has data needs this key only after it has lost them, and then it has restarted.
-  if (key == "auto-bootstrap") return after.value == "false";
-  const bool is_of_tls = key.starts_with("tls-") || key.starts_with("peer-tls-");
-  const bool names_file = key.ends_with("-certificate") || key.ends_with("-key") || key.ends_with("-ca");
-  // A reload exchanges the files of a port, but does not turn TLS on or off.
-  return is_of_tls && names_file && !before.value.empty() && !after.value.empty();
 }
 
 std::string shown_value(const setting& one) { return one.value.empty() ? "(not set)" : one.value; }
@@ -48,7 +33,7 @@ void compare_settings(const machine_state& machine, const file_set& wanted, appl
     if (before.value == after.value) continue;
     const auto change = any.is_secret ? "another value (not shown)" : shown_value(before) + " -> " + shown_value(after);
     plan.differences.push_back(joined(std::vector{node_conf_file, key, change}, ": "));
-    if (!is_applied_by_reload(key, before, after)) plan.restart_keys.insert(key);
+    if (keys::needs_restart(key, before.value, after.value)) plan.restart_keys.insert(key);
   }
   if (plan.differences.size() == lines_before) plan.differences.push_back(node_conf_file + ": no setting changes");
 }
