@@ -77,6 +77,77 @@ class Init(harness.CommandTest):
             self.assertIn("\n" + line, output)
         self.assertNotIn("zoo2", output)
 
+    def printed_config(self, host):
+        code, output, errors = harness.run("node", f"--config-file={self.prod}/nodes/{host}/node.conf", "--print-config")
+        self.assertEqual(code, 0, errors)
+        return output
+
+    def put(self, name, text):
+        (self.prod / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.prod / name).write_text(text)
+
+    def test_a_machine_has_its_own_settings(self):
+        self.init("zoo1", "zoo2", "--set=memory=1GiB")
+        self.put("common.conf", (self.prod / "common.conf").read_text() + 'four-letter-words = [\n  "srvr", ; ours\n  "mntr"]\n[scheduler]\nmax-threads = 3\n')
+        self.put("machines/zoo2.conf", 'memory = "4GiB"\nfour-letter-words = ["ruok"]\npeer-address = "0.0.0.0:2888"\n[scheduler]\nmax-threads = 5')
+        self.init()
+        for host, lines in (("zoo1", ('memory = "1GiB"', '"mntr"', "max-threads = 3", '"zoo2:2888"')),
+                            ("zoo2", ('memory = "4GiB"', '["ruok"]', "max-threads = 5", '"zoo1:2681"'))):
+            for line in lines:
+                self.assertIn(line, self.printed_config(host))
+        for text, message in (("\nmemroy = 1", "prod/machines/zoo2.conf:2: unknown key"), ("tick = ]", "prod/machines/zoo2.conf:1"),
+                              ("id = 7", "or in prod/machines/zoo2.conf"), ("tick = 1s\ntick = 2s", "zoo2.conf:2: 'tick' is set twice")):
+            self.put("machines/zoo2.conf", text)
+            self.assert_refused(self.run_init(), message)
+        (self.prod / "machines/zoo2.conf").rename(self.prod / "machines/zo2.conf")
+        self.assert_refused(self.run_init(), "zo2.conf belongs to none of the machines")
+
+    def test_a_line_of_members_gives_the_role_and_the_address(self):
+        self.init("zoo1")
+        self.put("members", "1 zoo1 address=192.0.2.1:2888 own-address=0.0.0.0:2888 weight=2\n4 zoo4 observer zk.example.org\n")
+        self.init()
+        self.assertIn('{id = 4, address = "zoo4:2681", role = "observer"}', self.node_conf("zoo1"))
+        self.assertIn('{id = 1, address = "0.0.0.0:2888", weight = 2}', self.node_conf("zoo1"))
+        self.assertIn('{id = 1, address = "192.0.2.1:2888", weight = 2}', self.node_conf("zoo4"))
+        names = {host: self.openssl("x509", "-in", f"nodes/{host}/node.pem", "-noout", "-ext", "subjectAltName") for host in ("zoo1", "zoo4")}
+        self.assertIn("192.0.2.1", names["zoo1"])
+        self.assertNotIn("observer", names["zoo4"])
+        for line, message in (("1 zoo1 observer", "no voter"), ("1 zoo1 wieght=2", "members:1: 'wieght=2' is unknown"),
+                              ("1 zoo1 address=zoo1", "a host and a port"), ("1 observer zoo1", "is a role")):
+            self.put("members", line)
+            self.assert_refused(self.run_init(), message)
+
+    def test_secrets_and_the_ca_are_created_when_a_setting_first_names_them(self):
+        settings = '[troupe]\ndata-dir = "/var/lib/troupe"\npeer-secret-required = false\n'
+        self.put("common.conf", settings)
+        self.put("members", "1 zoo1\n2 zoo2\n")
+        self.init()
+        self.assertEqual(self.secrets(), {})
+        for lines, names in (('peer-secret = "peer-secret"', ["peer-secret"]), ('backup = {to = "/backups", key-file = "backup.key"}', ["backup.key"]),
+                             ('peer-tls-certificate = "node.pem"\npeer-tls-ca = "/etc/troupe/ca.pem"', ["ca.pem"])):
+            self.assertFalse(set(names) & set(self.files()))
+            settings += lines + "\n"
+            self.put("common.conf", settings)
+            self.init()
+            for name in names:
+                self.assertEqual(self.files()[f"nodes/zoo2/{name}"], self.files()[name])
+        self.assertIn("OK", self.openssl("verify", "-CAfile", "ca.pem", "nodes/zoo2/node.pem"))
+        self.init("--set=metrics-port=7000")
+        self.assertIn('targets: ["zoo1:7000", "zoo2:7000"]', self.files()["prometheus.yml"].decode())
+        self.assertNotIn(b"https", self.files()["prometheus.yml"])
+
+    def test_the_machines_get_the_files_that_the_settings_name(self):
+        self.init("zoo1", "zoo2")
+        jaas = 'Server { com.sun.security.auth.module.Krb5LoginModule required keyTab="/etc/troupe/keys/zk.keytab"; };'
+        for name, text in ("jaas.conf", jaas), ("keys/zk.keytab", "of all"), ("machines/zoo2/keys/zk.keytab", "of zoo2"), ("notes", ""):
+            self.put(name, text)
+        self.init("--set=sasl-users=jaas.conf")
+        files = self.files()
+        self.assertEqual([files[f"nodes/{name}"].decode() for name in ("zoo1/jaas.conf", "zoo1/keys/zk.keytab", "zoo2/keys/zk.keytab")],
+                         [jaas, "of all", "of zoo2"])
+        self.assertNotIn("nodes/zoo1/notes", files)
+        self.assert_refused(self.run_init("--set=tls-key=ca.key"), "no node may have")
+
     def test_backups_can_be_turned_on_later(self):
         self.init("zoo1")
         self.init("--repository=s3://bucket/prefix")

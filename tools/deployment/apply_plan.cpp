@@ -61,15 +61,31 @@ bool replaces(const machine_state& machine, const file_set& wanted, const std::s
   return installed.contains(name) && wanted.files.contains(name) && installed.at(name) != wanted.files.at(name);
 }
 
+/// Whether the files only describe what the machine has, as those of `troupe init --adopt` do.
+bool is_adoption(const machine_state& machine, const file_set& wanted) {
+  const auto is_same = [](const auto& one, const auto& other) {
+    return one.first == other.first && one.second.value == other.second.value;
+  };
+  const auto is_kept = [&](const auto& file) {
+    const auto& name = file.first;
+    return name == node_conf_file || name.starts_with('.') || !replaces(machine, wanted, name);
+  };
+  return !wanted.settings.empty() && std::ranges::equal(machine.installed.settings, wanted.settings, is_same) &&
+         std::ranges::all_of(wanted.files, is_kept);
+}
+
 /// Why these files do not belong on this machine at all. No option overrides that. Empty if they belong there.
 std::string wrong_machine(const machine_state& machine, const file_set& wanted) {
   if (machine.uses_other_configuration)
-    return "the service does not read /etc/troupe/node.conf, so this machine was not set up by `troupe init`. If its "
-           "node is no longer needed, remove TROUPE_OPTIONS from /etc/default/troupe";
-  if (machine.origin == configured_by::other && (machine.has_data || machine.is_running))
+    return "the service does not read /etc/troupe/node.conf, so this machine was not set up by `troupe init`. To keep "
+           "its node, convert its configuration with `troupe node --print-config`, and adopt it with `troupe init "
+           "--adopt`. In any case, remove TROUPE_OPTIONS from /etc/default/troupe";
+  if (machine.origin == configured_by::other && (machine.has_data || machine.is_running) &&
+      !is_adoption(machine, wanted))
     return "this machine has a node that `troupe init` did not create, and these files would lock out its clients. "
-           "Secure that ensemble by editing its node.conf (`man troupe-node.conf`). If the node is no longer needed, "
-           "purge the package, which deletes its data; then delete /etc/troupe, and install the package again";
+           "To manage that ensemble, make a new directory from its machines with `troupe init --dir=DIR --adopt "
+           "HOST...`. If the node is no longer needed, purge the package, which deletes its data; then delete "
+           "/etc/troupe, and install the package again";
   if (machine.origin == configured_by::package && machine.is_running)
     return "a standalone node runs here with the package's configuration. If no application uses it, run `sudo "
            "systemctl stop troupe` on this machine";

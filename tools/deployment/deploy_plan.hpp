@@ -15,6 +15,8 @@ struct checked_machine {
   machine_report report{};
   bool is_installed_certificate_revoked = false;  ///< by the list that is to be deployed
   bool is_new_certificate_revoked = false;
+  bool is_observer = false;
+  std::string member_options{};  ///< for `troupe member add`, each after a blank
 };
 
 struct deploy_request {

@@ -110,6 +110,7 @@ TEST_CASE_FIXTURE(deployed_machine, "no consent puts files on the wrong machine"
   SUBCASE("a migrated node") {
     machine.origin = configured_by::other;
     machine.is_running = false;
+    set("memory", "2GiB");
     reason = "did not create";
   }
   SUBCASE("a service with a zoo.cfg") {
@@ -121,6 +122,15 @@ TEST_CASE_FIXTURE(deployed_machine, "no consent puts files on the wrong machine"
     reason = "systemctl stop";
   }
   CHECK(is_refused(reason, {.overwrites = true}));
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "a migrated node accepts only files that describe what it has") {
+  machine.origin = configured_by::other;
+  machine.record.reset();
+  wanted.files["node.conf"] = "2";
+  CHECK(plan().refusals.empty());
+  wanted.files["ca.pem"] = "2";
+  CHECK(is_refused("--adopt"));
 }
 
 TEST_CASE_FIXTURE(deployed_machine, "the open tree of a standalone node becomes the ensemble's only with consent") {

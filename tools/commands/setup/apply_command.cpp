@@ -81,11 +81,9 @@ class apply_run {
 
  private:
   std::vector<std::string> names_to_install(const std::filesystem::path& source) const {
-    for (const std::string name : {"node.conf", "node.pem", "ca.pem", "peer-secret"}) {
-      if (std::filesystem::exists(source / name)) continue;
-      throw usage_error("--from=" + options_.source.string() + " has no " + name +
-                        "; give a folder nodes/HOST of `troupe init`, or its tar archive");
-    }
+    if (!std::filesystem::exists(source / deployment::node_conf_file))
+      throw usage_error("--from=" + options_.source.string() +
+                        " has no node.conf; give a folder nodes/HOST of `troupe init`, or its tar archive");
     if (options_.is_only_certificate) return {deployment::certificate_file};
     return file_names_in(source);
   }

@@ -46,7 +46,9 @@ class deploy_run {
     }
     for (const auto& one : plan.machines) {
       if (std::ranges::count(options.skipped, one.host, lower_case) != 0) continue;
-      machines_.push_back({one.id, one.host, endpoint{one.host, plan.peer_port}.text()});
+      machines_.push_back({one.id, one.host, one.member.address.text()});
+      machines_.back().is_observer = one.member.observer;
+      machines_.back().member_options = member_add_options(one.member);
       machines_.back().is_new_certificate_revoked = is_on_list(content_if_present(one.directory / "node.pem"));
       folders_.push_back(one.directory);
     }
@@ -166,7 +168,8 @@ class deploy_run {
       case step_kind::start:
         return one.host + ": install and start";
       case step_kind::add_member:
-        return one.host + ": add to the ensemble as node " + std::to_string(one.id);
+        return one.host + ": add to the ensemble as node " + std::to_string(one.id) +
+               (one.is_observer ? ", an observer" : "");
       case step_kind::await_sync:
         break;
     }
@@ -178,7 +181,8 @@ class deploy_run {
     const auto timeout = std::to_string(options_.timeout_s);
     if (step.kind == step_kind::add_member) {
       const auto line = "sudo troupe member add " + std::to_string(one.id) + " " +
-                        status::shell_word(one.peer_address) + " --config-file=/etc/troupe/node.conf --wait=" + timeout;
+                        status::shell_word(one.peer_address) +
+                        " --config-file=/etc/troupe/node.conf --wait=" + timeout + one.member_options;
       return run_program({"ssh", machines_[step.through].host, line});
     }
     auto line = apply_line() + " --timeout=" + timeout;

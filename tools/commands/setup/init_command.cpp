@@ -15,6 +15,7 @@
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/named_files.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/commands/setup/secured_ensemble.hpp"
 
@@ -41,7 +42,7 @@ int remembered_days(const std::filesystem::path& directory) {
 /// A new CA or secret would cut a machine off from the others, and a new key would make the backups unreadable.
 void require_earlier_secrets(const std::filesystem::path& directory, const init_plan& plan) {
   std::vector<std::string> names;
-  if (!plan.is_first_run) names = {"ca.pem", "ca.key"};
+  if (plan.uses_ca && !plan.is_ca_new) names = {"ca.pem", "ca.key"};
   for (const auto& secret : plan.secrets)
     if (!secret.is_new) names.push_back(secret.file_name);
   for (const auto& name : names) {
@@ -57,23 +58,26 @@ void write_plan(const std::filesystem::path& directory, const init_plan& plan, i
   for (const auto& one : plan.machines) {
     auto names = one.further_names;
     names.insert(names.begin(), one.host);
+    if (std::ranges::count(names, one.member.address.host) == 0) names.push_back(one.member.address.host);
     // A browser reaches the console through a tunnel.
     if (std::ranges::count(names, "localhost") == 0) names.emplace_back("localhost");
     places.push_back({names, one.directory});
   }
-  write_certificates(directory, places, days, usage::client);
+  if (plan.uses_ca) write_certificates(directory, places, days, usage::client);
+  copy_named_files(directory, plan);
   for (const auto& secret : plan.secrets) {
     const auto file = directory / secret.file_name;
     if (!std::filesystem::exists(file)) write_file(file, peer::new_secret() + "\n", secret_mode);
     const auto bytes = read_secret_file(file);
     for (const auto& one : plan.machines) write_file(one.directory / secret.file_name, bytes, secret_mode);
   }
-  if (std::filesystem::exists(directory / revocation_file)) {
+  if (plan.uses_ca && std::filesystem::exists(directory / revocation_file)) {
     const auto list = read_secret_file(directory / revocation_file);
     for (const auto& one : plan.machines) write_file(one.directory / revocation_file, list, public_mode);
   }
   const auto settings_mode = has_passwords(plan.config) ? secret_mode : public_mode;
-  for (const auto& one : plan.machines) write_file(one.directory / "node.conf", one.node_conf, settings_mode);
+  for (const auto& one : plan.machines)
+    write_file(one.directory / "node.conf", one.node_conf, has_passwords(one.config) ? secret_mode : public_mode);
   if (!plan.prometheus_job.empty()) write_file(directory / "prometheus.yml", plan.prometheus_job, public_mode);
   write_history(directory, plan);
   // These two files come last: once they exist, a later run refuses to create a missing secret.
@@ -94,9 +98,10 @@ void print_instructions(std::ostream& out, const init_options& options, const in
   const auto file = [&](const std::string& name) { return (directory / name).string(); };
   out << (plan.is_first_run ? "Wrote the files of a secured ensemble to " : "Updated the files in ")
       << directory.string() << ". "
-      << (days < 0 ? "No certificate is valid, because the CA has expired.\n"
-                   : "All certificates are valid for " + std::to_string(days) + (days == 1 ? " day" : " days") +
-                         " from now.\n")
+      << (!plan.uses_ca ? "No setting needs a certificate.\n"
+          : days < 0    ? "No certificate is valid, because the CA has expired.\n"
+                        : "All certificates are valid for " + std::to_string(days) + (days == 1 ? " day" : " days") +
+                           " from now.\n")
       << "Keep that directory secret, and keep a copy of it: it has the keys of the ensemble.\n";
   if (const auto& repository = options.request.repository) {
     out << (repository->starts_with('/')
@@ -110,6 +115,7 @@ void print_instructions(std::ostream& out, const init_options& options, const in
       << "  troupe deploy --dir=" << status::shell_word(directory.string()) << "\n";
 
   const auto port = plan.config.secure_client_port;
+  if (port == 0 || !plan.uses_ca) return;
   const auto servers = joined(plan.machines, ",", [&](const machine& one) { return endpoint{one.host, port}.text(); });
   out << "\nThen check the ensemble as its administrator:\n\n"
       << "  troupe status --server=" << status::shell_word(servers) << " " << administrator_options(directory) << "\n\n"
@@ -130,7 +136,7 @@ int init_command(const init_options& options) {
   require_earlier_secrets(directory, plan);
   const auto days = options.days ? *options.days : remembered_days(directory);
   const auto advice = options.rotation_step.empty() ? "" : rotate_ca(directory, options.rotation_step);
-  const auto valid_days = check_ca(read_or_create_ca(directory), days);
+  const auto valid_days = plan.uses_ca ? check_ca(read_or_create_ca(directory), days) : days;
   if (valid_days < 0 && options.rotation_step.empty())
     throw usage_error("nothing was changed: run this command with --rotate-ca=trust, and then with --rotate-ca=switch");
   write_plan(directory, plan, days);

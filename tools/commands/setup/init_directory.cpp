@@ -9,6 +9,7 @@
 #include "server/config/configuration_source.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/named_files.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/deployment/apply_plan.hpp"
 
@@ -25,7 +26,8 @@ std::optional<std::string> text_if_present(const std::filesystem::path& file) {
 
 /// The files of which each machine gets an exact copy.
 std::vector<std::string> copied_files(const init_plan& plan) {
-  std::vector<std::string> names{"ca.pem", revocation_file};
+  std::vector<std::string> names;
+  if (plan.uses_ca) names = {"ca.pem", revocation_file};
   for (const auto& secret : plan.secrets) names.push_back(secret.file_name);
   return names;
 }
@@ -33,16 +35,27 @@ std::vector<std::string> copied_files(const init_plan& plan) {
 std::string state_checksum(const std::filesystem::path& directory, const init_plan& plan) {
   auto parts = checksum_of(plan.settings) + checksum_of(plan.members);
   for (const auto& name : copied_files(plan)) parts += checksum_of(content_if_present(directory / name));
+  for (const auto& name : further_state_files(directory, plan))
+    parts += checksum_of(name) + checksum_of(content_if_present(directory / name));
   return checksum_of(parts);
 }
 
 }  // namespace
 
 init_plan plan_in_directory(const init_request& request) {
-  return plan_init(
-      request, {text_if_present(request.directory / settings_file), text_if_present(request.directory / members_file),
-                std::filesystem::exists(request.directory / revocation_file),
-                std::filesystem::exists(request.directory / served_file)});
+  const auto& directory = request.directory;
+  earlier_run earlier{text_if_present(directory / settings_file), text_if_present(directory / members_file),
+                      std::filesystem::exists(directory / revocation_file),
+                      std::filesystem::exists(directory / served_file)};
+  std::error_code missing;
+  for (const auto& entry : std::filesystem::directory_iterator(directory / machines_folder, missing)) {
+    if (entry.path().extension() != ".conf" || entry.is_directory()) continue;
+    if (const auto text = text_if_present(entry.path())) earlier.own_settings[entry.path().stem().string()] = *text;
+  }
+  for (const auto& entry : std::filesystem::directory_iterator(directory / "nodes", missing))
+    if (const auto text = text_if_present(entry.path() / deployment::node_conf_file))
+      earlier.node_confs.push_back(*text);
+  return plan_init(request, earlier);
 }
 
 std::vector<std::string> read_history(const std::filesystem::path& folder) {

@@ -8,6 +8,7 @@
 #include "base/plain_text.hpp"
 #include "base/printable.hpp"
 #include "base/text.hpp"
+#include "cluster/status/commands.hpp"
 #include "server/check/service_sandbox.hpp"
 #include "server/config/configuration_reader.hpp"
 #include "server/config/configuration_source.hpp"
@@ -15,8 +16,10 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/named_files.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/commands/setup/secured_ensemble.hpp"
+#include "tools/commands/setup/settings_text.hpp"
 
 namespace troupe::tools::setup {
 
@@ -41,11 +44,59 @@ std::string checked_host(const std::string& given, const std::string& place) {
   if (host == administrator || host == application)
     throw usage_error(place + ": '" + host +
                       "' is reserved for a client's certificate: give the machine's full name or its IP address");
+  if (host == "observer" || host == "voter" || host == "participant")
+    throw usage_error(place + ": '" + host +
+                      "' is a role; write it after the host in the file `members`, as in `4 zoo4 observer`");
   return host;
 }
 
 bool has_host(const std::vector<machine>& machines, const std::string& host) {
   return std::ranges::count(machines, host, &machine::host) != 0;
+}
+
+void read_member_key(const std::string& word, const std::string& place, machine& to) {
+  const auto key = key_of_setting(word);
+  const auto value = word.substr(key.size() + 1);
+  const auto wrong = [&](const std::string& what) {
+    return usage_error(place + ": '" + printable(word) + "' " + what);
+  };
+  const auto address = [&] {
+    const auto parsed = parse_endpoint(value);
+    if (!parsed || parsed->port == 0) throw wrong("needs a host and a port, such as " + key + "=zoo1:2888");
+    return *parsed;
+  };
+  const auto number = [&](int least, int most) {
+    const auto parsed = parse_integer<int>(value).value_or(-1);
+    if (parsed < least || parsed > most)
+      throw wrong("needs a number from " + std::to_string(least) + " to " + std::to_string(most));
+    return static_cast<std::uint16_t>(parsed);
+  };
+  if (key == "address")
+    to.member.address = address();
+  else if (key == "own-address")
+    to.own_address = address();
+  else if (key == "clients")
+    to.member.clients = address();
+  else if (key == "election-port")
+    to.member.election_port = number(1, UINT16_MAX);
+  else if (key == "weight")
+    to.member.weight = number(0, 1000);
+  else if (key == "group")
+    to.member.group = number(1, 1000);
+  else
+    throw wrong(
+        "is unknown: a line takes `observer`, further names, address=, own-address=, weight=, group=, clients= and "
+        "election-port=");
+}
+
+void read_member_word(const std::string& word, const std::string& place, machine& to) {
+  const auto role = lower_case(word);
+  if (role == "observer" || role == "voter" || role == "participant")
+    to.member.observer = role == "observer";
+  else if (word.find('=') != std::string::npos)
+    read_member_key(word, place, to);
+  else
+    to.further_names.push_back(checked_host(word, place));
 }
 
 std::vector<machine> listed_machines(const std::string& text, const std::filesystem::path& file) {
@@ -64,7 +115,7 @@ std::vector<machine> listed_machines(const std::string& text, const std::filesys
     if (listed.id < 1 || listed.id > max_id || host.empty())
       throw usage_error(place + ": a line must have an id from 1 to 255 and a host, such as `1 zoo1`");
     listed.host = checked_host(host, place);
-    for (std::string name; words >> name;) listed.further_names.push_back(checked_host(name, place));
+    for (std::string word; words >> word;) read_member_word(word, place, listed);
     if (has_host(machines, listed.host) || std::ranges::count(machines, listed.id, &machine::id) != 0)
       throw usage_error(place + ": an earlier line has the id " + id_text + " or the host " + host +
                         "; list each machine once");
@@ -195,27 +246,124 @@ std::string extended_settings(std::string settings, const std::vector<std::strin
   return settings;
 }
 
-std::string members_setting(const std::vector<machine>& machines, std::uint16_t peer_port) {
+std::string members_setting(const std::vector<machine>& machines, const machine& reader) {
   std::string text = "members = [\n";
-  for (const auto& one : machines)
-    text += "  {id = " + std::to_string(one.id) + ", address = \"" + endpoint{one.host, peer_port}.text() + "\"},\n";
+  for (const auto& one : machines) {
+    const auto& member = one.member;
+    const auto address = one.id == reader.id ? one.own_address.value_or(member.address) : member.address;
+    text += "  {id = " + std::to_string(one.id) + ", address = " + troupe::quoted(address.text());
+    if (member.observer) text += R"(, role = "observer")";
+    if (member.weight != 1) text += ", weight = " + std::to_string(member.weight);
+    if (member.group != 0) text += ", group = " + std::to_string(member.group);
+    if (member.election_port != 0) text += ", election-port = " + std::to_string(member.election_port);
+    if (member.clients.port != 0) text += ", clients = " + troupe::quoted(member.clients.text());
+    text += "},\n";
+  }
   return text + "]";
 }
 
-/// Reads the settings as the first machine's node will read them.
-node_config checked_config(const std::string& settings, const std::vector<machine>& machines,
-                           const std::filesystem::path& file) {
-  node_actor_config caf;
-  const std::vector<std::string> own_keys{"id=" + std::to_string(machines.front().id),
-                                          members_setting(machines, default_peer_port)};
-  auto read = parse_configuration(settings, file.string(), installed_directory, caf, own_keys);
-  if (!read.errors.empty()) throw usage_error(joined(read.errors, "\n"));
-  for (const std::string key : {"id", "members"}) {
-    if (has_key(settings, key))
-      throw usage_error("'" + key + "' is derived from the list of machines: do not set it with --set or in " +
-                        file.string());
+/// Makes each machine's node.conf from the directory's files, and reads it as the node will.
+class node_conf_maker {
+ public:
+  node_conf_maker(const std::filesystem::path& directory, const std::string& settings, const earlier_run& earlier)
+      : directory_(directory), settings_(settings), earlier_(earlier) {}
+
+  void make_all(std::vector<machine>& machines) const {
+    check_texts(machines);
+    // A line without an address takes the port from `peer-address`, so the settings are read twice.
+    const auto first_port = machines.front().member.address.port;
+    auto provisional = machines;
+    for (auto& one : provisional)
+      if (one.member.address.port == 0)
+        one.member.address = {one.host, first_port != 0 ? first_port : default_peer_port};
+    for (auto& one : machines) {
+      one.member.id = static_cast<node_id>(one.id);
+      if (one.member.address.port != 0) continue;
+      make(one, provisional);
+      one.member.address = {one.host, one.config.peer_address.value_or(endpoint{}).port};
+    }
+    for (auto& one : machines) make(one, machines);
   }
-  return std::move(read.config);
+
+ private:
+  std::filesystem::path own_file(const std::string& host) const {
+    return directory_ / machines_folder / (host + ".conf");
+  }
+
+  static void check_text(const std::string& text, const std::filesystem::path& file) {
+    check_syntax(text, file);
+    for (const auto& entry : settings_in(text)) {
+      if (entry.key != "troupe.id" && entry.key != "troupe.members") continue;
+      throw usage_error("'" + entry.key.substr(entry.key.find('.') + 1) +
+                        "' is derived from the list of machines: do not set it with --set or in " + file.string());
+    }
+  }
+
+  void check_texts(const std::vector<machine>& machines) const {
+    check_text(settings_, directory_ / settings_file);
+    for (const auto& [host, text] : earlier_.own_settings) {
+      if (!has_host(machines, host))
+        throw usage_error(printable(own_file(host).string()) + " belongs to none of the machines, which are " +
+                          joined(machines, ", ", &machine::host) + ": rename or delete that file");
+      check_text(text, own_file(host));
+    }
+  }
+
+  void make(machine& one, const std::vector<machine>& machines) const {
+    const auto file = directory_ / settings_file;
+    const auto found = earlier_.own_settings.find(one.host);
+    const auto own = found == earlier_.own_settings.end() ? "" : found->second;
+    const auto settings = overridden(settings_, own);
+    auto lines = "id = " + std::to_string(one.id) + "\n" + members_setting(machines, one) + "\n";
+    // Nodes of release 0.9 refuse this key, so it appears only with the first revocation.
+    if (earlier_.has_revocation_list && !has_key(settings, "tls-crl"))
+      lines += "tls-crl = " + troupe::quoted(revocation_file) + "\n";
+    // Machines that have lost their disks must not serve an empty tree.
+    if (earlier_.has_served && !has_key(settings, "auto-bootstrap")) lines += "auto-bootstrap = false\n";
+    one.directory = directory_ / "nodes" / one.host;
+    one.node_conf = node_conf_heading + " The next installation replaces this file, so make changes in " +
+                    settings_file + ".\n" + with_lines(settings, lines, file);
+
+    // An error must name the file that the operator edits.
+    key_lines places;
+    places.places["troupe.members"] = (directory_ / members_file).string();
+    for (const auto& entry : settings_in(settings_))
+      places.places[entry.key] = file.string() + ":" + std::to_string(entry.line);
+    for (const auto& entry : settings_in(own))
+      places.places[entry.key] = own_file(one.host).string() + ":" + std::to_string(entry.line);
+    check_syntax(one.node_conf, one.directory / "node.conf");
+    std::istringstream text(plain_syntax(one.node_conf));
+    const node_actor_config caf;
+    auto read = read_settings(*caf::actor_system_config::parse_config(text), file.string(), places, installed_directory,
+                              caf.options());
+    if (!read.errors.empty()) throw usage_error(joined(read.errors, "\n"));
+    one.config = std::move(read.config);
+  }
+
+  const std::filesystem::path& directory_;
+  const std::string& settings_;
+  const earlier_run& earlier_;
+};
+
+std::set<std::string> files_named_by_any(const std::vector<machine>& machines) {
+  std::set<std::string> names;
+  for (const auto& one : machines) names.merge(files_named_by(one.config));
+  return names;
+}
+
+/// The files that running nodes may use already. `before`: the machines without the settings of the command line.
+std::set<std::string> files_in_use(const std::vector<machine>& before, const earlier_run& earlier) {
+  auto names = files_named_by_any(before);
+  // Only the nodes' files show that an edit is the first to name a file.
+  std::set<std::string> written;
+  for (const auto& text : earlier.node_confs) {
+    node_actor_config caf;
+    const auto read = parse_configuration(text, "node.conf", installed_directory, caf);
+    if (!read.errors.empty()) return names;
+    written.merge(files_named_by(read.config));
+  }
+  if (!earlier.node_confs.empty()) std::erase_if(names, [&](const auto& name) { return !written.contains(name); });
+  return names;
 }
 
 std::vector<std::string> places_closed_to_service(const node_config& config) {
@@ -238,17 +386,18 @@ void refuse_closed_places(const node_config& config, const std::vector<std::stri
 }
 
 std::string prometheus_job(const init_plan& plan) {
-  const auto port = plan.config.secure_metrics_port;
-  if (port == 0) return {};
-  const auto target = [&](const machine& one) { return nlohmann::json(endpoint{one.host, port}.text()).dump(); };
-  return "# Written by `troupe init`. Add this job to the configuration of Prometheus, and copy ca.pem beside that "
-         "file.\n"
-         "scrape_configs:\n"
-         "  - job_name: troupe\n"
-         "    scheme: https\n"
-         "    tls_config: {ca_file: ca.pem}\n"
-         "    static_configs: [{targets: [" +
-         joined(plan.machines, ", ", target) + "]}]\n";
+  const bool has_tls =
+      std::ranges::any_of(plan.machines, [](const auto& one) { return one.config.secure_metrics_port != 0; });
+  std::vector<std::string> targets;
+  for (const auto& one : plan.machines) {
+    const auto port = has_tls ? one.config.secure_metrics_port : one.config.metrics_port;
+    if (port != 0) targets.push_back(nlohmann::json(endpoint{one.host, port}.text()).dump());
+  }
+  if (targets.empty()) return {};
+  return std::string("# Written by `troupe init`. Add this job to the configuration of Prometheus") +
+         (has_tls ? ", and copy ca.pem beside that file" : "") + ".\nscrape_configs:\n  - job_name: troupe\n" +
+         (has_tls ? "    scheme: https\n    tls_config: {ca_file: ca.pem}\n" : "") +
+         "    static_configs: [{targets: [" + joined(targets, ", ") + "]}]\n";
 }
 
 std::string with_final_newline(std::string text) {
@@ -257,6 +406,27 @@ std::string with_final_newline(std::string text) {
 }
 
 }  // namespace
+
+std::string member_line(const machine& one) {
+  const auto& member = one.member;
+  auto line = std::to_string(one.id) + " " + one.host + (member.observer ? " observer" : "");
+  for (const auto& name : one.further_names) line += " " + name;
+  line += " address=" + member.address.text();
+  if (one.own_address) line += " own-address=" + one.own_address->text();
+  if (member.weight != 1) line += " weight=" + std::to_string(member.weight);
+  if (member.group != 0) line += " group=" + std::to_string(member.group);
+  if (member.election_port != 0) line += " election-port=" + std::to_string(member.election_port);
+  if (member.clients.port != 0) line += " clients=" + member.clients.text();
+  return line;
+}
+
+std::string member_add_options(const member_config& member) {
+  std::string options = member.observer ? " --observer" : "";
+  if (member.weight != 1) options += " --weight=" + std::to_string(member.weight);
+  if (member.group != 0) options += " --group=" + std::to_string(member.group);
+  if (member.clients.port != 0) options += " --clients=" + status::shell_word(member.clients.text());
+  return options;
+}
 
 bool lists_member(const std::filesystem::path& directory, const std::string& host) {
   const auto file = directory / members_file;
@@ -277,41 +447,29 @@ init_plan plan_init(const init_request& request, const earlier_run& earlier) {
   add_machines(request.hosts, plan);
 
   const auto requested = requested_settings(request);
-  bool had_backup_key = false;
+  std::set<std::string> in_use;
   std::vector<std::string> closed_before;
-  const auto uses_backup_key = [](const node_config& config) {
-    return config.backup.key_file == installed_directory / backup_key_file;
-  };
   if (earlier.settings) {
     const auto settings = with_final_newline(*earlier.settings);
-    const auto before = checked_config(settings, plan.machines, file);
-    had_backup_key = uses_backup_key(before);
-    closed_before = places_closed_to_service(before);
+    auto before = plan.machines;
+    node_conf_maker(request.directory, settings, earlier).make_all(before);
+    in_use = files_in_use(before, earlier);
+    closed_before = places_closed_to_service(before.front().config);
     plan.settings = extended_settings(settings, requested, file);
   } else {
     plan.settings = first_settings(requested);
   }
-  plan.config = checked_config(plan.settings, plan.machines, file);
+  node_conf_maker(request.directory, plan.settings, earlier).make_all(plan.machines);
+  plan.config = plan.machines.front().config;
   refuse_closed_places(plan.config, closed_before, file);
 
-  plan.secrets.push_back({peer_secret_file, plan.is_first_run});
-  if (uses_backup_key(plan.config)) plan.secrets.push_back({backup_key_file, !had_backup_key});
-  plan.peer_port = plan.config.peer_address ? plan.config.peer_address->port : default_peer_port;
-  const auto members = members_setting(plan.machines, plan.peer_port);
-  // Nodes of release 0.9 refuse this key, so it appears only with the first revocation.
-  const auto revocation = earlier.has_revocation_list && !has_key(plan.settings, "tls-crl")
-                              ? "tls-crl = " + troupe::quoted(revocation_file) + "\n"
-                              : "";
-  // Machines that have lost their disks must not serve an empty tree.
-  const auto* bootstrap =
-      earlier.has_served && !has_key(plan.settings, "auto-bootstrap") ? "auto-bootstrap = false\n" : "";
-  for (auto& one : plan.machines) {
-    one.directory = request.directory / "nodes" / one.host;
-    one.node_conf = node_conf_heading + " The next installation replaces this file, so make changes in " +
-                    settings_file + ".\n" +
-                    with_lines(plan.settings,
-                               "id = " + std::to_string(one.id) + "\n" + members + "\n" + revocation + bootstrap, file);
-  }
+  const auto named = files_named_by_any(plan.machines);
+  if (named.contains("ca.key"))
+    throw usage_error("a setting names ca.key, which no node may have: name node.pem or ca.pem");
+  for (const auto& name : {peer_secret_file, backup_key_file})
+    if (named.contains(name)) plan.secrets.push_back({name, !in_use.contains(name)});
+  plan.uses_ca = named.contains("node.pem");
+  plan.is_ca_new = plan.uses_ca && !in_use.contains("node.pem");
   plan.prometheus_job = prometheus_job(plan);
   return plan;
 }

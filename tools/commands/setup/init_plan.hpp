@@ -2,7 +2,9 @@
 /// What `troupe init` writes, decided without I/O. The layout of its directory:
 ///
 ///   DIR/common.conf     the settings of all nodes; the user may edit it
-///   DIR/members         a line "ID HOST [FURTHER NAMES]" for each machine; the user may edit it
+///   DIR/members         a line "ID HOST [observer] [FURTHER NAMES] [KEY=VALUE...]" for each machine; the user may edit it
+///   DIR/machines/HOST.conf    the settings in which one machine differs; the user writes it
+///   DIR/machines/HOST/        see named_files.hpp
 ///   DIR/ca.pem, ca.key, admin.pem, app.pem, peer-secret, backup.key
 ///   DIR/issued.crt, ca.crl    see revocation.hpp
 ///   DIR/days            the last --days
@@ -13,6 +15,7 @@
 ///   DIR/nodes/HOST/     what belongs into /etc/troupe on that machine; made from the files above by every run
 
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +26,7 @@ namespace troupe::tools::setup {
 
 inline const std::string settings_file = "common.conf";
 inline const std::string members_file = "members";
+inline const std::string machines_folder = "machines";
 inline const std::string served_file = "served";
 inline const std::string node_conf_heading = "; Written by `troupe init`.";
 
@@ -39,6 +43,8 @@ struct earlier_run {
   std::optional<std::string> members;
   bool has_revocation_list = false;  ///< of `troupe certs --revoke`
   bool has_served = false;
+  std::map<std::string, std::string> own_settings{};  ///< the texts of machines/HOST.conf, by HOST
+  std::vector<std::string> node_confs{};              ///< the texts of all nodes/HOST/node.conf
 };
 
 struct machine {
@@ -46,8 +52,11 @@ struct machine {
   std::string host;
   std::vector<std::string> further_names;  ///< for its certificate
   bool is_new = false;                     ///< the file `members` did not list it
+  member_config member;                    ///< its entry in the key `members`
+  std::optional<endpoint> own_address;  ///< replaces the address of that entry in its own file, as 0.0.0.0 often does
   std::filesystem::path directory;
   std::string node_conf;
+  node_config config;
 };
 
 /// A file of random bytes, of which each machine gets a copy.
@@ -62,10 +71,17 @@ struct init_plan {
   std::vector<shared_secret> secrets;
   std::string settings;
   std::string members;
-  std::string prometheus_job;  ///< empty if the nodes have no `secure-metrics-port`
-  std::uint16_t peer_port = 0;
-  node_config config;  ///< of the first machine; the others differ only in `id`
+  std::string prometheus_job;  ///< empty if no node has a port for metrics
+  bool uses_ca = false;        ///< a setting names node.pem, which the directory's CA issues
+  bool is_ca_new = false;      ///< No node can trust that CA yet. Otherwise a missing ca.pem is an error.
+  node_config config;          ///< of the first machine
 };
+
+/// The line of the file `members` for this machine, without a newline. It needs `id`, `host` and `member`.
+std::string member_line(const machine&);
+
+/// The options with which `troupe member add` adds this member, each after a blank, quoted for a shell.
+std::string member_add_options(const member_config&);
 
 /// Whether the file `members` of this directory lists the host. Throws usage_error.
 bool lists_member(const std::filesystem::path& directory, const std::string& host);

@@ -115,7 +115,8 @@ deployment::file_set read_file_set(const std::filesystem::path& folder, const st
 deployment::configured_by origin_of_installed(const deployment::file_set& installed,
                                               const deployment::file_set& wanted) {
   const auto secret = installed.files.find("peer-secret");
-  const bool has_same_secret = secret != installed.files.end() && secret->second == wanted.files.at("peer-secret");
+  const bool has_same_secret = secret != installed.files.end() && wanted.files.contains("peer-secret") &&
+                               secret->second == wanted.files.at("peer-secret");
   const auto text = content_if_present(service_paths::node_conf);
   if (text.starts_with(node_conf_heading)) return deployment::configured_by::init;
   if (text.empty() || has_settings_of_package(installed)) {
