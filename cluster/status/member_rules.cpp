@@ -72,6 +72,16 @@ bool follows_file(const ensemble_view& view, node_id id) {
   return report != nullptr && !report->listed_members.empty();
 }
 
+/// A viewing node that follows its file has that file's addresses in `view.members`.
+zab::membership recorded_members(const ensemble_view& view) {
+  auto list = view.members;
+  for (auto& one : list.members) {
+    const auto recorded = std::ranges::find(view.recorded, one.id, &zab::member::id);
+    if (recorded != view.recorded.end() && zab::names_host(recorded->address)) one.address = recorded->address;
+  }
+  return list;
+}
+
 bool all_voters_follow_files(const ensemble_view& view) {
   return std::ranges::all_of(view.nodes, [&](const node_entry& node) {
     return !node.report || !view.members.votes(node.id) || follows_file(view, node.id);
@@ -196,23 +206,17 @@ void add_shrink_remedy(const ensemble_view& view, const std::vector<node_id>& mi
 }
 
 zab::membership members_for_file(const ensemble_view& view, node_id id) {
-  auto list = view.members;
-  if (follows_file(view, id)) return list;
-  for (auto& one : list.members) {
-    const auto recorded = std::ranges::find(view.recorded, one.id, &zab::member::id);
-    if (recorded != view.recorded.end() && zab::names_host(recorded->address)) one.address = recorded->address;
-  }
-  return list;
+  return follows_file(view, id) ? view.members : recorded_members(view);
 }
 
 finding outdated_members(const ensemble_view& view, node_id id) {
-  const auto wanted = members_for_file(view, id);
   finding found{"members-differ", severity::warning, id,
                 "`members` in the configuration file of " + node_text(id) +
                     " differs from the ensemble's membership (nodes " + zab::ids_text(view.members) +
                     "). The node depends on the file if it loses its data"};
   // A node that was moved only by its file could not start with the address of the membership.
-  for (const auto& one : wanted.members) {
+  const auto recorded = recorded_members(view);
+  for (const auto& one : recorded.members) {
     const auto* report = view.report_of(one.id);
     if (report == nullptr || !report->has_leader() || follows_file(view, one.id)) continue;
     if (!zab::names_host(report->listed_at) || report->listed_at.host == one.address.host) continue;
@@ -223,7 +227,7 @@ finding outdated_members(const ensemble_view& view, node_id id) {
              .for_ensemble("member address " + std::to_string(one.id) + " " + shell_word(report->listed_at.text())),
          {action::record_address, {one.id}}});
   }
-  found.remedies.push_back(write_members(view, id, wanted));
+  found.remedies.push_back(write_members(view, id, members_for_file(view, id)));
   found.remedies.back().step = {action::update_members_file, {id}};
   auto files = followed_files(view);
   for (auto& file : files) file.edited = file.node == id;

@@ -209,6 +209,17 @@ TEST_CASE("a viewing node that follows its file advises the others with the reco
   CHECK(diagnose(sent.view).at(0).remedies.at(0).text.find("recorded:2681") != std::string::npos);
 }
 
+TEST_CASE("a viewing node whose file is outdated does not advise to record an address that is recorded") {
+  scene s;
+  s.view.recorded = s.view.members.members;
+  s.view.recorded.at(2).address.host = "recorded";
+  s.report(3).listed_at = s.view.recorded.at(2).address;
+  s.report(2).listed_members = s.view.members.members;
+  s.report(2).members_file_differs = true;
+
+  CHECK(s.first().remedies.at(0).step == remedy_step{action::update_members_file, {2}});
+}
+
 TEST_CASE("the leader is not safe to stop while its followers cannot rely on their connection") {
   scene s;
   SUBCASE("down") {
