@@ -241,12 +241,13 @@ class MigrateIn(harness.CommandTest):
         lines = machines.path(1, "zoo.cfg").read_text().splitlines(keepends=True)
         back = "back", "--in-place", f"--zoo-cfg={self.write(''.join(lines[:-2]), 'old.cfg')}", AUTH, "--dry-run"
         self.assertIn("could both have a quorum", self.run_migrate(*back, code=2))
-        self.run_migrate(*back, "--all-at-once")
+        self.assertIn("stop all nodes before", self.run_migrate(*back, "--all-at-once"))
 
-        # Without the fence, the machine is like one that has followed the manual of release 0.7.
+        # A container that has started on ZooKeeper's volume has no fence.
         (machines.data(1) / "version-2").unlink()
         next(machines.data(1).glob("version-2.migrated-*")).rename(machines.data(1) / "version-2")
-        self.assertIn("Do not swap one by one", self.run_migrate(*back[:-1]))
+        self.assertIn("add --all-at-once", self.run_migrate(*back[:-1], code=2))
+        self.assertIn("Do not swap one by one", self.run_migrate(*back[:-1], "--all-at-once"))
         self.passed = True
 
     def test_the_way_back_refuses_a_zoo_cfg_that_is_more_open_or_would_delete_znodes_with_a_ttl(self):

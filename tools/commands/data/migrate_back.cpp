@@ -89,8 +89,7 @@ void check_export_site(local_export_site& site, const commit::way_back_answer& n
   if (!o.consent.is_dry_run) site.folders().lock();
 }
 
-/// Returns a warning for the swap, or an empty string. Runbooks of release 0.7 may stop all nodes first without saying so, but
-/// none of them has used `troupe migrate in`.
+/// Returns a warning for the swap, or an empty string.
 std::string compare_voters(const way_back_options& o) {
   if (!migration::could_both_serve(o.listed_members, o.present_members)) return {};
   const auto problem = "zoo.cfg lists the servers " + zab::ids_text(o.listed_members) + ", but the members are now " +
@@ -98,8 +97,7 @@ std::string compare_voters(const way_back_options& o) {
                        ", so ZooKeeper and the nodes could both have a quorum during the swap. Put the present members "
                        "into zoo.cfg. Or ";
   const std::string stop = "stop all nodes before you start any ZooKeeper server";
-  if (!o.swaps_at_once && !o.zookeeper_dirs.empty() && zookeeper::read_fence(o.zookeeper_dirs.front()))
-    throw usage_error(problem + "add --all-at-once, and " + stop);
+  if (!o.swaps_at_once) throw usage_error(problem + "add --all-at-once, and " + stop);
   return problem + stop;
 }
 
