@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import socket
 import subprocess
 
 import harness
@@ -86,6 +87,11 @@ class ManualBackups(CarelessTest):
         repository = f"--repository={self.scratch()}"
         now = "backup", "now", f"--data={e.data(1)}", repository
         self.assertEqual(harness.run(*now)[::2], (0, ""))
+        # Another container has the node's files, but does not see its process.
+        container = "unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", harness.EXECUTABLE
+        elsewhere = subprocess.run([*container, *now], capture_output=True, text=True)
+        self.assertEqual(elsewhere.returncode, 1)
+        self.assertRegex(elsewhere.stderr, "cannot read the node's status .* --accept-data-loss")
         for node in 2, 1:
             e.stop(node)
             if node == 2:
@@ -115,11 +121,28 @@ class Clones(CarelessTest):
             log.wait_for("members at other addresses")
             e.stop(1, 2)
         e.start(1, 2)
-        finding = wait_for_finding(self.file(1), "backup-failing", f"attention: members at other addresses (1={e.peer_address(1)}, 2=")
+        finding = wait_for_finding(self.file(1), "backup-failing", f"attention: members at other addresses (1={e.peer_address(1)} on ")
         self.assertIn("--take-over", str(finding["remedies"]))
         self.assertNotIn("backup init", str(finding["remedies"]))
         self.assertNotIn("/staging", e.tool("tree", f"--repository={self.repository}"))
         e.wait_for_service(1, 2)
+        e.tool("backup", "now", self.file(1), "--take-over")
+        self.archive(1, "/moved")
+
+    def test_a_clone_of_a_standalone_node_on_another_host_does_not_take_the_repository(self):
+        e = self.begin_with_backups(1)
+        lease = self.repository / "lease.json"
+        e.wait_for(lease.exists, "production has the lease")
+        e.stop(1)
+        text, count = re.subn(f' on {socket.gethostname()}"', ' on production"', lease.read_text())
+        self.assertEqual(count, 1)
+        lease.write_text(text)
+        shutil.copytree(e.data(1), e.path(1, "copy"))
+        e.configure(1, {"data-dir": '"copy"'})
+        e.start(1)
+        self.create(1, "/staging")
+        wait_for_finding(self.file(1), "backup-failing", " on production) last used this repository")
+        self.assertNotIn("/staging", e.tool("tree", f"--repository={self.repository}"))
         e.tool("backup", "now", self.file(1), "--take-over")
         self.archive(1, "/moved")
 

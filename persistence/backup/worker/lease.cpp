@@ -1,5 +1,7 @@
 #include "persistence/backup/worker/lease.hpp"
 
+#include <sys/utsname.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -25,7 +27,7 @@ struct lease_record {
   std::uint64_t token = 0;  ///< 0: written by release 0.4 or earlier, or by a take-over
   series_id series = 0;
   std::optional<std::int64_t> overruled{};  ///< only after a take-over: rival_lease::expires_ms of the new owner
-  member_addresses addresses{};             ///< empty: the holder is standalone, or runs release 0.10 or earlier
+  member_addresses addresses{};             ///< empty: the holder runs release 0.10 or earlier
 };
 
 std::string lease_text(const lease_record& lease) {
@@ -76,9 +78,15 @@ bool names_other_machines(const lease_record& lease, const lease_claim& claim, s
 }  // namespace
 
 member_addresses addresses_of(const zab::membership& list) {
+  utsname machine{};
+  ::uname(&machine);
+  const auto here = std::string(" on ") + machine.nodename;
   member_addresses all;
-  for (const auto& one : list.members)
-    if (zab::names_host(one.address)) all.push_back(std::to_string(one.id) + "=" + one.address.text());
+  for (const auto& one : list.members) {
+    if (!zab::names_host(one.address)) continue;
+    all.push_back(std::to_string(one.id) + "=" + one.address.text() + (is_loopback(one.address.host) ? here : ""));
+  }
+  if (all.empty()) all.push_back("standalone" + here);
   return all;
 }
 

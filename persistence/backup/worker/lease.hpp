@@ -26,7 +26,8 @@ inline constexpr auto recovered_prefix = "recovered-";
 /// Between the listing checks, and between the renewals, of an ensemble without transactions.
 inline constexpr std::int64_t idle_interval_ms = 120'000;
 
-/// "ID=HOST:PORT" for each member whose address names a machine.
+/// "ID=HOST:PORT" for each member that has an address. A loopback address is the same on a clone, and a standalone node has none.
+/// So these entries end in this machine's host name.
 using member_addresses = std::vector<std::string>;
 member_addresses addresses_of(const zab::membership&);
 

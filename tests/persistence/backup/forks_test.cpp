@@ -131,6 +131,12 @@ TEST_CASE_FIXTURE(kept_node, "at other addresses, only a restored ensemble takes
   CHECK_NOTHROW(claim("62403f3d-at-0x5", "1=c:1"));
 }
 
+TEST_CASE("the lease names the machine of a standalone node, which has no peer address") {
+  const auto addresses = addresses_of({{{.id = 1}}});
+  REQUIRE(addresses.size() == 1);
+  CHECK(addresses.front().starts_with("standalone on "));
+}
+
 TEST_CASE_FIXTURE(original_and_copy, "a restore of the undone branch stays apart from the other branch") {
   lead_epoch(*this, 3, 30, 3);
   archive(*this);

@@ -193,7 +193,7 @@ int take_now(backup_options& o) {
   const bool is_complete = last >= plan.logged;
   // A running node nearly always has transactions in flight. It keeps them, and the next backup has them.
   const bool is_cut_off = !is_current.value_or(true);
-  const bool may_lose_writes = is_cut_off || (!is_complete && !persistence::is_used_by_node(data));
+  const bool may_lose_writes = !is_current.value_or(false) || (!is_complete && !persistence::is_used_by_node(data));
   const auto remedy = std::string("; back up a node that serves") +
                       (!may_lose_writes || o.accepts_data_loss ? "" : ", or add --accept-data-loss");
   if (!is_complete)
@@ -203,7 +203,10 @@ int take_now(backup_options& o) {
     complain("this node does not serve, so the other members may have writes after " + zxid_text(last) + remedy);
   if (!is_current)
     complain(
-        "cannot read the node's status from here. If the node does not serve, the other members may have later writes");
+        "cannot read the node's status from here. If the node does not serve, the other members may have writes "
+        "after " +
+        zxid_text(last) + "; run the command in the node's container and as the node's user" +
+        (o.accepts_data_loss ? "" : ", or add --accept-data-loss"));
   if (plan.owner_unknown)
     complain("the earlier backups in this repository have no history id; check that they are of this ensemble");
   return std::cout.flush() && (!may_lose_writes || o.accepts_data_loss) ? 0 : 1;
