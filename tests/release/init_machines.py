@@ -47,7 +47,7 @@ REPEATED = re.compile(r"(sudo )?troupe status |promtool query |openssl s_client 
 VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|(?<=notAfter=).*(?= GMT)|(?<=@\[)[\d.]+|0x[0-9a-f]+|\b[0-9a-f]{8}(-[0-9a-f]{16})?\b"
                      r"|[\d.]+ (ms|s|min|bytes|MiB|GiB)\b|(?<=healthy: node )\d|(?<= )\d+\.\d+\.\d+(?= )|\d+(?= rules found)")
 
-DEPLOY = "troupe init --dir=prod > /dev/null && troupe deploy --dir=prod --yes"
+DEPLOY = "troupe deploy --dir=prod --yes"
 
 Step = collections.namedtuple("Step", "hosts command shown")
 
@@ -199,7 +199,7 @@ class WalkThrough(MachinesTest):
                 self.fail(f"{what}\nbut got: {describe(done)}")
         # With this transcript, the page can be updated from a real run.
         print(f"{host}$ {step.command}\n{done.stdout}", end="", flush=True)
-        if self.holder and "troupe init" in step.command:
+        if self.holder and re.search("troupe (init|deploy)", step.command):
             self.give_files_to_lock_holder()
         if step.command.startswith("export "):
             self.exports[host] += step.command + "\n"
@@ -328,7 +328,7 @@ class WalkThrough(MachinesTest):
         for edit, reason in (('$a sasl-users = "jaas.conf"', "jaas.conf"), ("s|/var/lib/troupe|/home/troupe|", "ProtectHome"),
                              ("s|/backups/prod|/home/backups|", "ProtectHome")):
             self.on("admin", f"rm -rf broken && cp -a prod broken && sed -i {shlex.quote(edit)} broken/common.conf")
-            self.assert_refused_everywhere("troupe init --dir=broken && troupe deploy --dir=broken --yes", reason)
+            self.assert_refused_everywhere("troupe deploy --dir=broken --yes", reason)
 
     def check_edits_by_hand_and_pending_restarts(self):
         self.sh(2, """echo 'tls-ca-password = "by hand"' >> /etc/troupe/node.conf""")
@@ -420,7 +420,6 @@ class WalkThrough(MachinesTest):
         self.cli("leaked", "-timeout 2000 ls /", succeeds=False)
         self.cli("admin", "ls /")
         self.on("admin", "troupe certs --dir=prod --revoke zoo2")
-        self.assert_refused_everywhere("troupe deploy --dir=prod --yes", "first run `troupe init --dir=prod`")
         self.assert_refused_everywhere(DEPLOY + " --skip=zoo2", "certificate revoked")
         self.assertIn("Steps:\n  zoo2: replace the revoked certificate\n", self.on("admin", DEPLOY))
         self.check_the_lock()

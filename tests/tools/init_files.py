@@ -233,46 +233,6 @@ class Init(harness.CommandTest):
     def test_warnings(self):
         self.assertIn("Java client", self.run_init("zoo_1")[2])
 
-    def test_only_a_change_extends_the_history(self):
-        self.init("zoo1")
-        first = self.files()["nodes/zoo1/.history"]
-        self.init()
-        self.assertEqual(self.files()["nodes/zoo1/.history"], first)
-        self.init("--set=memory=1GiB")
-        self.assertEqual(self.files()["nodes/zoo1/.history"].splitlines()[:-1], first.splitlines())
-
-    def test_deploy_refuses_files_that_are_older_than_an_edit(self):
-        self.init("zoo1")
-        # The only machine is skipped, so no command can call ssh.
-        deploy = "deploy", f"--dir={self.prod}", "--skip=zoo1"
-        for name, line in ("common.conf", 'memory = "1GiB"\n'), ("members", "2 zoo2\n"):
-            text = (self.prod / name).read_text()
-            (self.prod / name).write_text(text + line)
-            self.assert_refused(harness.run(*deploy, "--skip=zoo2"), "first run `troupe init")
-            (self.prod / name).write_text(text)
-        self.assert_refused(harness.run(*deploy, "--skip=zoo2"), "the machines are zoo1")
-
-    def deploy_to_serving_machine(self):
-        """Returns the node.conf of each installation. This `ssh` reports a node that has the files, and is in sync."""
-        report = '{"has_work": false, "is_running": true, "has_quorum": true, "is_in_sync": true, "members": {"1": "zoo1:2681"}}'
-        installed = self.write("", "installed")
-        ssh = self.write(f"#!/bin/sh\ncase $2 in *--json) cat > /dev/null; echo '{report}';; *--restart*) exit 1;; "
-                         f"*) tar -xO ./node.conf >> {installed};; esac\n", "ssh")
-        ssh.chmod(0o700)
-        subprocess.run([harness.EXECUTABLE, "deploy", f"--dir={self.prod}", "--yes"], env={"PATH": f"{self.dir}:{os.environ['PATH']}"},
-                       check=True, stdout=subprocess.DEVNULL)
-        return installed.read_text()
-
-    def test_deploy_turns_auto_bootstrap_off_once_the_ensemble_serves(self):
-        self.init("zoo1")
-        self.assertNotIn("auto-bootstrap", self.node_conf("zoo1"))
-        self.assertIn("\nauto-bootstrap = false\n", self.deploy_to_serving_machine())
-        self.assertEqual(self.deploy_to_serving_machine(), "")
-        self.init()
-        self.assertIn("\nauto-bootstrap = false\n", self.node_conf("zoo1"))
-        self.init("--set=auto-bootstrap=true")
-        self.assertNotIn("auto-bootstrap = false", self.node_conf("zoo1"))
-
     def test_an_invalid_request_writes_nothing(self):
         for arguments, message in (([], "name the machines"), (["zoo1:2181"], "without a port"), (["zoo1,zoo2"], "each machine separately"),
                                    (["../zoo1"], "not a host name"), (["zoo1;"], "not a host name"), (["admin"], "client's certificate"),

@@ -241,7 +241,7 @@ class TroupeCerts(harness.CommandTest):
         self.troupe("certs", "one", "two")
         self.keep("one.pem", "one-old.pem")
         self.keep("two.pem", "two-old.pem")
-        (self.dir / "prod/issued.crt").unlink()  # as an earlier release leaves the directory
+        (self.dir / "prod/issued.jsonl").unlink()  # as release 0.9 leaves the directory
         self.troupe("certs", "one", "two")
         self.assertEqual(self.troupe("certs", "--revoke", "one").count("Revoked: CN=one"), 2)
         self.troupe("certs", "--revoke", "two-old.pem")
@@ -249,6 +249,45 @@ class TroupeCerts(harness.CommandTest):
         self.assertIn("Already revoked", self.troupe("certs", "--revoke", "one"))
         self.troupe("certs", "one")
         self.assertEqual(self.valid("prod/one.pem"), [True])
+
+    def test_the_record_of_release_0_10_carries_over_whatever_its_size(self):
+        self.troupe("certs", "one")
+        self.keep("one.pem", "one-old.pem")
+        self.troupe("certs", "one")
+        (self.dir / "prod/issued.jsonl").unlink()
+        certificate = "".join((self.dir / "one-old.pem").read_text().partition("END CERTIFICATE-----\n")[:2])
+        (self.dir / "prod/issued.crt").write_text(("#" * 127 + "\n") * (1 << 17) + certificate)
+        self.troupe("certs", "two")
+        self.assertFalse((self.dir / "prod/issued.crt").exists())
+        self.troupe("certs", "--revoke", "one")
+        self.assertEqual(self.valid("one-old.pem", "prod/one.pem", "prod/two.pem"), [False, False, True])
+
+    def rotate_until_switch(self):
+        self.troupe("init", "zoo1")
+        self.keep("admin.pem", "admin-old.pem")
+        self.keep("app.pem", "app-old.pem")
+        self.troupe("init", "--rotate-ca=trust")
+        self.troupe("init", "--rotate-ca=switch")
+
+    def test_a_name_covers_both_cas_of_a_rotation(self):
+        self.rotate_until_switch()
+        self.troupe("certs", "--revoke", "admin")
+        files = "admin-old.pem", "prod/admin.pem", "app-old.pem", "prod/app.pem"
+        self.assertEqual(self.valid(*files), [False, False, True, True])
+        self.troupe("certs", "--revoke", "app-old.pem")
+        self.assertEqual(self.valid(*files), [False, False, False, True])
+        self.troupe("init", "--rotate-ca=finish")
+        self.assertFalse((self.dir / "prod/former-ca").exists())
+
+    def test_a_certificate_that_cannot_be_revoked_is_an_error(self):
+        self.rotate_until_switch()
+        shutil.rmtree(self.dir / "prod/former-ca")  # Release 0.10 has not kept the old key.
+        code, _, errors = harness.run("certs", "--dir=prod", "--revoke", "admin", cwd=self.dir)
+        self.assertEqual(code, 1)
+        self.assertRegex(errors, "CN=admin .* is still valid.*--rotate-ca=finish")
+        self.assertEqual(self.valid("prod/admin.pem", "prod/app.pem"), [False, True])
+        self.assertIn("is still valid", harness.run("init", "--dir=prod", cwd=self.dir)[2])
+        self.troupe("init", "--rotate-ca=finish")
 
     def test_in_a_directory_of_init_only_nodes_can_act_as_servers(self):
         def allows(purpose, *files):

@@ -4,6 +4,7 @@
 
 #include "base/text.hpp"
 #include "server/config/key.hpp"
+#include "tools/deployment/history.hpp"
 
 namespace troupe::tools::deployment {
 
@@ -14,6 +15,9 @@ Value value_or_empty(const std::map<std::string, Value>& values, const std::stri
   const auto found = values.find(key);
   return found == values.end() ? Value{} : found->second;
 }
+
+/// No node reads these files.
+bool is_record(const std::string& name) { return name == history_file || name.starts_with(state_folder); }
 
 std::string shown_value(const setting& one) { return one.value.empty() ? "(not set)" : one.value; }
 
@@ -41,7 +45,7 @@ void compare_settings(const machine_state& machine, const file_set& wanted, appl
 void describe_change(const std::string& name, const machine_state& machine, const file_set& wanted, apply_plan& plan) {
   const auto& installed = machine.installed;
   auto& lines = plan.differences;
-  if (name == history_file) return;
+  if (is_record(name)) return;
   if (!installed.files.contains(name) || (machine.origin == configured_by::package && !machine.is_running)) {
     lines.push_back(name + ": new");
   } else if (name == node_conf_file) {
@@ -105,32 +109,26 @@ std::string wrong_machine(const machine_state& machine, const file_set& wanted) 
 }
 
 bool has_other_history(const machine_state& machine, const file_set& wanted) {
-  const auto& history = machine.installed.history;
-  return std::ranges::mismatch(history, wanted.history).in1 != history.end();
+  return !knows_history(wanted.history, machine.installed.history);
 }
 
 /// What the new files would undo, although their directory does not know of it.
 std::vector<std::string> unknown_changes(const machine_state& machine, const file_set& wanted) {
   std::vector<std::string> found;
   if (has_other_history(machine, wanted))
-    found.emplace_back(
-        "this machine has a newer deployment from another copy of the directory. Use that copy; if it is lost, add "
-        "--overwrite");
+    found.push_back(
+        "this machine has a deployment from another copy of the directory, which these files would undo. "
+        "Bring this copy up to date with " +
+        update_command("DIR"));
   // `bootstrap-acls` lock only an empty tree.
   if (machine.origin == configured_by::package && machine.has_standalone_data)
     found.emplace_back(
         "a standalone node has left its data here, so the secured ensemble would begin with that tree and its open "
         "root. If no application needs the data, run `sudo find /var/lib/troupe -mindepth 1 -delete` on this machine. "
         "To keep it, add --overwrite, and then protect the znodes with setAcl");
-  // A directory of release 0.9 has no history, even after a deployment from it has been recorded.
-  const bool drops_ca = !std::ranges::includes(wanted.cas, machine.installed.cas);
-  if (machine.origin == configured_by::init && machine.installed.history.empty() && drops_ca)
-    found.emplace_back(
-        "/etc/troupe/ca.pem has a CA that the directory does not know, so the directory may be older than a "
-        "rotation. Use the current directory, or add --overwrite");
   if (!machine.record) return found;
   for (const auto& [name, checksum] : machine.installed.files) {
-    if (name == history_file || !replaces(machine, wanted, name)) continue;
+    if (is_record(name) || !replaces(machine, wanted, name)) continue;
     if (value_or_empty(*machine.record, name) == checksum) continue;
     found.push_back("/etc/troupe/" + name +
                     " was edited on this machine. To keep the edit, make it in the directory too. Then add "

@@ -12,6 +12,12 @@ namespace troupe::tools::deployment {
 inline const std::string node_conf_file = "node.conf";
 inline const std::string certificate_file = "node.pem";
 inline const std::string history_file = ".history";
+inline const std::string state_folder = ".deployment/";  ///< see tools/commands/setup/deployment_state.hpp
+
+/// The command that brings a copy of the directory up to date, in quotes.
+inline std::string update_command(const std::string& directory) {
+  return "`troupe init --dir=" + directory + " --adopt`";
+}
 
 /// Checksums by file name.
 using checksums = std::map<std::string, std::string>;

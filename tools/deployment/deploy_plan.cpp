@@ -63,8 +63,6 @@ class deploy_planner {
 
   void add_errors(const checked_machine& one) {
     const auto add = [&](const std::string& error) { plan_.errors.push_back(one.host + ": " + error); };
-    if (one.is_new_certificate_revoked)
-      return add("the revocation list names the certificate of this node. Run `troupe init`, which issues a new one");
     for (const auto& error : one.report.errors) add(error);
     for (const auto& [peer, refusal] : one.report.peer_refusals) {
       if (!asks_peers_ || gets_certificate_first(peer)) continue;

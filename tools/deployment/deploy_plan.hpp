@@ -14,7 +14,6 @@ struct checked_machine {
   std::string peer_address{};
   machine_report report{};
   bool is_installed_certificate_revoked = false;  ///< by the list that is to be deployed
-  bool is_new_certificate_revoked = false;
   bool is_observer = false;
   std::string member_options{};  ///< for `troupe member add`, each after a blank
 };

@@ -74,27 +74,32 @@ TEST_CASE_FIXTURE(deployed_machine, "an edit by hand is replaced only with conse
   CHECK(plan().refusals.empty());
 }
 
-TEST_CASE_FIXTURE(deployed_machine, "the history must continue that of the machine") {
+TEST_CASE_FIXTURE(deployed_machine, "the history must know each entry of that of the machine") {
   wanted.history = {"a", "b", "c"};
   CHECK(plan().refusals.empty());
-  for (const auto& other : std::vector<std::vector<std::string>>{{}, {"a"}, {"a", "c"}, {"a", "c", "b"}}) {
+  for (const auto& other : std::vector<std::vector<std::string>>{{}, {"a"}, {"a", "c"}, {"c", "b"}}) {
     wanted.history = other;
-    CHECK(is_refused("another copy"));
+    CHECK(is_refused("`troupe init --dir=DIR --adopt`"));
     CHECK(plan({.overwrites = true}).refusals.empty());
   }
 }
 
-TEST_CASE_FIXTURE(deployed_machine, "a machine without a record gets a warning, and does not lose a CA") {
+TEST_CASE_FIXTURE(deployed_machine,
+                  "the record of a deployment is installed, but is neither a difference nor an edit") {
+  machine.installed.files[".deployment/members"] = "edited";
+  wanted.files[".deployment/members"] = "2";
+  CHECK(plan().changed_files.size() == 1);
+  CHECK(plan().differences.empty());
+  CHECK(plan().refusals.empty());
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "a machine without a record gets a warning") {
   machine.record.reset();
   machine.installed.history.clear();
   set("memory", "2GiB");
   wanted.cas.insert("CN=second");
   CHECK(plan().refusals.empty());
   CHECK(plan().warnings.size() == 1);
-  machine.installed.cas = {"CN=rotated"};
-  CHECK(is_refused("a CA that the directory does not know"));
-  machine.record = machine.installed.files;
-  CHECK(is_refused("a CA that the directory does not know"));
 }
 
 TEST_CASE_FIXTURE(deployed_machine, "no consent puts files on the wrong machine") {

@@ -135,8 +135,6 @@ TEST_CASE_FIXTURE(serving_ensemble, "a revoked certificate is replaced before an
   machines[0].is_installed_certificate_revoked = true;
   machines[1].report.peer_refusals = {{"1", "revoked"}};
   CHECK(steps() == "certificate 1 at once, reload 2, reload 3, reload 1");
-  machines[0].is_new_certificate_revoked = true;
-  CHECK(plan().errors.size() == 1);
 }
 
 TEST_CASE("a report is found among other output, and may lack fields") {

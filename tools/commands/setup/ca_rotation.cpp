@@ -8,6 +8,17 @@ namespace troupe::tools::setup {
 
 namespace {
 
+const std::string former_keys_folder = "former-ca";
+
+/// A second rotation may begin before the first has finished, so each key has its own file.
+void keep_former_key(const std::filesystem::path& directory) {
+  constexpr std::size_t name_digits = 12;
+  const auto key = content_if_present(directory / "ca.key");
+  if (key.empty()) return;
+  ensure_directory(directory / former_keys_folder, private_directory_mode);
+  write_file(directory / former_keys_folder / (checksum_of(key).substr(0, name_digits) + ".key"), key, secret_mode);
+}
+
 std::string trusted_except(const std::filesystem::path& directory, const std::string& excluded) {
   std::string text;
   for (const auto& ca : certificates_of(content_if_present(directory / "ca.pem")))
@@ -16,6 +27,15 @@ std::string trusted_except(const std::filesystem::path& directory, const std::st
 }
 
 }  // namespace
+
+std::vector<std::filesystem::path> ca_key_files(const std::filesystem::path& directory) {
+  std::vector files{directory / "ca.key", directory / "next-ca" / "ca.key"};
+  std::error_code missing;
+  for (const auto& entry : std::filesystem::directory_iterator(directory / former_keys_folder, missing))
+    if (entry.path().extension() == ".key") files.push_back(entry.path());
+  std::erase_if(files, [](const auto& file) { return !std::filesystem::exists(file); });
+  return files;
+}
 
 std::string rotate_ca(const std::filesystem::path& directory, const std::string& step) {
   const auto next_folder = directory / "next-ca";
@@ -30,6 +50,7 @@ std::string rotate_ca(const std::filesystem::path& directory, const std::string&
   if (step == "switch") {
     if (!has_next) throw usage_error("--rotate-ca=switch: no new CA is waiting; begin with --rotate-ca=trust");
     const auto next = read_ca(next_folder);
+    keep_former_key(directory);
     write_file(trusted_file, next.certificate + trusted_except(directory, next.certificate), public_mode);
     write_file(directory / "ca.key", next.key, secret_mode);
     std::filesystem::remove_all(next_folder);
@@ -41,6 +62,7 @@ std::string rotate_ca(const std::filesystem::path& directory, const std::string&
     throw usage_error("--rotate-ca=finish: " + trusted_file.string() +
                       " has only one CA, so no rotation is in progress");
   write_file(trusted_file, trusted.front().pem, public_mode);
+  std::filesystem::remove_all(directory / former_keys_folder);
   return "give the new " + trusted_file.string() +
          " to all clients. Connections with old certificates stay open unless you deploy with --restart";
 }

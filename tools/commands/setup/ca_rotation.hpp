@@ -1,10 +1,15 @@
 #pragma once
 /// The steps of `troupe init --rotate-ca`. ca.pem lists the trusted CAs, and its first one signs. A new CA waits in DIR/next-ca.
+/// The key of the old CA stays in DIR/former-ca until the last step, because only that key can revoke the old certificates.
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace troupe::tools::setup {
+
+/// The files of the directory that exist and have keys of CAs.
+std::vector<std::filesystem::path> ca_key_files(const std::filesystem::path& directory);
 
 /// `step` is trust, switch or finish. It can be repeated after an interruption. Returns what the operator has to do after the
 /// deployment. Throws usage_error if the step is out of order.

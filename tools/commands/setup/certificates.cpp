@@ -8,6 +8,7 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <memory>
@@ -16,11 +17,13 @@
 #include "base/clock.hpp"
 #include "base/hex.hpp"
 #include "base/net/io/tls_names.hpp"
+#include "base/net/tls/certificates.hpp"
 #include "base/pem_text.hpp"
 #include "base/secret_file.hpp"
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/issued_file.hpp"
 #include "tools/commands/setup/revocation.hpp"
 
 namespace troupe::tools::setup {
@@ -99,6 +102,10 @@ std::string new_ca_name() {
   return "troupe CA " + bytes_to_hex({reinterpret_cast<const char*>(random.data()), random.size()});
 }
 
+std::string without_final_dot(const std::string& name) {
+  return name.ends_with('.') ? name.substr(0, name.size() - 1) : name;
+}
+
 /// Without `by`, the result is a self-signed CA certificate.
 signer make(const std::vector<std::string>& names, int days, private_key key, const signer* by, usage use) {
   const auto& name = names.front();
@@ -132,7 +139,7 @@ signer make(const std::vector<std::string>& names, int days, private_key key, co
     extend(own, issuer, NID_ext_key_usage, use == usage::client ? "clientAuth" : "serverAuth,clientAuth");
     const auto typed = [](const std::string& one) {
       if (is_ip_address(one)) return "IP:" + one;
-      return "DNS:" + (one.ends_with('.') ? one.substr(0, one.size() - 1) : one);
+      return "DNS:" + without_final_dot(one);
     };
     extend(own, issuer, NID_subject_alt_name, joined(names, ",", typed));
   }
@@ -212,13 +219,18 @@ void check_days(const std::string& command, int days) {
   if (days < 1 || days > ca_days) throw usage_error(command + ": --days takes 1 to " + std::to_string(ca_days));
 }
 
+ca_files new_ca(const std::filesystem::path& directory) {
+  const auto made = make({new_ca_name()}, ca_days, new_key(), nullptr, {});
+  return {directory, pem_of(made.own.get()), pem_of(made.key.get())};
+}
+
 ca_files read_or_create_ca(const std::filesystem::path& directory) {
   const auto certificate_file = directory / "ca.pem";
   const auto key_file = directory / "ca.key";
   if (!std::filesystem::exists(certificate_file) && !std::filesystem::exists(key_file)) {
-    const auto made = make({new_ca_name()}, ca_days, new_key(), nullptr, {});
-    write_file(key_file, pem_of(made.key.get()), secret_mode);
-    write_file(certificate_file, pem_of(made.own.get()), public_mode);
+    const auto made = new_ca(directory);
+    write_file(key_file, made.key, secret_mode);
+    write_file(certificate_file, made.certificate, public_mode);
   }
   return read_ca(directory);
 }
@@ -233,8 +245,47 @@ ca_files read_ca(const std::filesystem::path& directory) {
   return ca;
 }
 
-void write_certificate(const std::filesystem::path& file, const ca_files& ca, const std::vector<std::string>& names,
-                       int days, existing_key existing, usage use) {
+std::vector<tls::certificate_ptr> parsed_certificates(const std::string& pem) try {
+  return tls::parse_key_store(pem, {}, tls::store_part::certificates).certificates;
+} catch (const std::runtime_error&) {
+  return {};
+}
+
+std::vector<tls::certificate_ptr> trusted_cas(const std::filesystem::path& directory) {
+  return parsed_certificates(content_if_present(directory / "ca.pem"));
+}
+
+bool is_issued_by(const tls::certificate_ptr& ca, const tls::certificate_ptr& issued) {
+  const bool is_issued =
+      X509_cmp(ca.get(), issued.get()) != 0 && X509_verify(issued.get(), X509_get0_pubkey(ca.get())) == 1;
+  ERR_clear_error();
+  return is_issued;
+}
+
+deployment::certificate_state state_of_certificate(const ca_files& ca, const std::string& pem,
+                                                   const std::vector<std::string>& names) {
+  const auto chain = parsed_certificates(pem);
+  if (chain.empty()) return {};
+  const auto cas = parsed_certificates(ca.certificate);
+  auto* own = chain.front().get();
+  const auto has_name = [&](const std::string& name) {
+    if (is_ip_address(name)) return X509_check_ip_asc(own, name.c_str(), 0) == 1;
+    const auto host = without_final_dot(name);
+    return X509_check_host(own, host.data(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
+  };
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> listed(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(own, NID_subject_alt_name, nullptr, nullptr)), GENERAL_NAMES_free);
+  return {.exists = true,
+          .is_revoked = is_revoked(ca, pem),
+          .is_of_signing_ca = !cas.empty() && is_issued_by(cas.front(), chain.front()),
+          .lacks_name = !std::ranges::all_of(names, has_name),
+          .has_further_name = sk_GENERAL_NAME_num(listed.get()) > std::ssize(names),
+          .start_s = tls::seconds_of(X509_get0_notBefore(own)),
+          .expiry_s = tls::end_of(own)};
+}
+
+std::string issue_certificate(const std::filesystem::path& file, const ca_files& ca,
+                              const std::vector<std::string>& names, int days, existing_key existing, usage use) {
   const bool exists = std::filesystem::exists(file);
   const auto former = exists ? read_secret_file(file) : std::string();
   const auto issuer = signer_of(ca);
@@ -244,9 +295,17 @@ void write_certificate(const std::filesystem::path& file, const ca_files& ca, co
   if (keeps_key && !key)
     throw usage_error(file.string() + " has no readable private key: restore the file, or delete it to get a new key");
   const auto made = make(names, days, std::move(key), &issuer, use);
-  record_issued(ca, former);  // An earlier release has not recorded it.
-  record_issued(ca, pem_of(made.own.get()));
-  write_file(file, pem_of(made.own.get()) + pem_of(made.key.get()), secret_mode);
+  return pem_of(made.own.get()) + pem_of(made.key.get());
+}
+
+void write_certificate(const std::filesystem::path& file, const ca_files& ca, const std::vector<std::string>& names,
+                       int days, existing_key existing, usage use) {
+  const issued_lock lock(ca.directory);
+  auto record = read_issued(ca.directory);
+  const auto pem = issue_certificate(file, ca, names, days, existing, use);
+  record.add(issued_entry(pem).value());
+  write_issued(ca.directory, record, lock);
+  write_file(file, pem, secret_mode);
 }
 
 }  // namespace troupe::tools::setup

@@ -6,6 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/net/tls/key_store.hpp"
+#include "tools/deployment/renewal.hpp"
+
 namespace troupe::tools::setup {
 
 inline constexpr int ca_days = 3650;
@@ -34,6 +37,19 @@ struct certificate_facts {
 /// The certificates in a PEM text, up to the first one that is malformed.
 std::vector<certificate_facts> certificates_of(const std::string& pem);
 
+/// Empty if the text has no certificate, or a malformed one.
+std::vector<tls::certificate_ptr> parsed_certificates(const std::string& pem);
+
+/// The certificates in DIR/ca.pem. The first one signs.
+std::vector<tls::certificate_ptr> trusted_cas(const std::filesystem::path& directory);
+
+/// False for the CA's own certificate.
+bool is_issued_by(const tls::certificate_ptr& ca, const tls::certificate_ptr& issued);
+
+/// Compares the first certificate in a PEM text with the names that it should have. This needs no key of the CA.
+deployment::certificate_state state_of_certificate(const ca_files&, const std::string& pem,
+                                                   const std::vector<std::string>& names);
+
 /// Splits an argument NAME or NAME=OTHER,OTHER.
 std::vector<std::string> names_in_argument(const std::string&);
 
@@ -52,11 +68,18 @@ void check_days(const std::string& command, int days);
 /// Throws usage_error if the directory has no CA.
 ca_files read_ca(const std::filesystem::path& directory);
 
+/// Writes nothing.
+ca_files new_ca(const std::filesystem::path& directory);
+
 /// Creates a CA only if the directory has neither ca.pem nor ca.key. Throws usage_error if they do not match.
 ca_files read_or_create_ca(const std::filesystem::path& directory);
 
-/// The first name is the subject.
+/// Returns the next content of the file, and writes nothing. The first name is the subject.
 /// The certificate and its key share one file, so that a node never reads a certificate with the key of another one.
+std::string issue_certificate(const std::filesystem::path& file, const ca_files&, const std::vector<std::string>& names,
+                              int days, existing_key, usage);
+
+/// Issues a certificate, records it, and writes it.
 void write_certificate(const std::filesystem::path& file, const ca_files&, const std::vector<std::string>& names,
                        int days, existing_key, usage);
 

@@ -37,29 +37,38 @@ void check_names(const std::vector<std::string>& names) {
 }
 
 int revoke_certificates(const certs_options& o) {
-  const auto ca = setup::read_ca(o.directory);
+  if (setup::trusted_cas(o.directory).empty())
+    throw usage_error("certs: " + (o.directory / "ca.pem").string() +
+                      " is missing or has no CA; give the --dir of your CA");
+  const auto result = setup::revoke(o.directory, o.names);
   std::vector<std::filesystem::path> files;
-  for (const auto& one : setup::revoke(ca, o.names)) {
+  for (const auto& one : result.revoked) {
     std::cout << (one.was_listed ? "Already revoked: " : "Revoked: ") << printable(one.subject) << ", serial number "
               << one.serial << "\n";
     files.insert(files.end(), one.files.begin(), one.files.end());
   }
   std::ranges::sort(files);
   for (const auto& file : files) std::cout << printable(file.string()) << " holds a revoked certificate.\n";
+  std::cout << std::flush;
+  for (const auto& failure : result.failures) complain(failure);
+  if (result.revoked.empty() && !result.failures.empty()) return 1;
+  if (result.revoked.empty()) {
+    std::cout << "Nothing to revoke: only a CA that is no longer trusted has issued such certificates.\n";
+    return 0;
+  }
   const auto directory = status::shell_word(o.directory.string());
   std::cout << "\nThe revocation list is " << (o.directory / setup::revocation_file).string()
             << ". It has no effect until the nodes have it.\n";
   if (std::filesystem::exists(o.directory / setup::members_file)) {
-    std::cout << "Run `troupe init --dir=" << directory << "`, and then `troupe deploy`, which installs the list "
-              << "on the nodes.\nThe first command also replaces a revoked certificate of a node, of admin or of app. "
-                 "For any "
-              << "other client,\n`troupe certs --dir=" << directory << " NAME` issues a certificate with a new key.\n";
+    std::cout << "Run `troupe deploy --dir=" << directory << "`, which installs the list on the nodes.\n"
+              << "It also replaces a revoked certificate of a node, of admin or of app. For any other client,\n"
+              << "`troupe certs --dir=" << directory << " NAME` issues a certificate with a new key.\n";
   } else {
     std::cout << "If a node uses a revoked certificate, replace that certificate first:\n`troupe certs --dir="
               << directory << " NAME` issues a certificate with a new key.\n"
               << "Then copy the list to each node, name it in `tls-crl`, and reload the node.\n";
   }
-  return std::cout.flush() ? 0 : 1;
+  return std::cout.flush() && result.failures.empty() ? 0 : 1;
 }
 
 /// Only a directory of `troupe init` shows which names are those of nodes.

@@ -1,7 +1,5 @@
 /// `troupe deploy`: runs `troupe apply` through ssh, first as a check on all machines, and then on one machine at a time.
 
-#include <sys/wait.h>
-
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
@@ -16,6 +14,8 @@
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/node_files.hpp"
+#include "tools/commands/setup/remote_machine.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/deployment/deploy_plan.hpp"
 
@@ -25,11 +25,16 @@ namespace {
 
 using deployment::step_kind;
 
+/// How often `troupe apply` may wait for up to --timeout.
+constexpr int waits_of_check = 2;
+constexpr int waits_of_step = 5;
+
 struct deploy_options {
   std::filesystem::path directory;
   std::vector<std::string> skipped;
   deployment::deploy_request request;
   migration_consent consent;
+  bool renews = false;
   bool overwrites = false;
   bool allows_downtime = false;
   int timeout_s = 300;
@@ -39,6 +44,7 @@ class deploy_run {
  public:
   deploy_run(const deploy_options& options, const init_plan& plan)
       : options_(options),
+        update_(plan_update(options.directory, plan, {.of_all = options.renews})),
         ends_bootstrap_(plan.config.auto_bootstrap && !std::filesystem::exists(options.directory / served_file)) {
     for (const auto& host : options.skipped) {
       if (std::ranges::count(plan.machines, lower_case(host), &machine::host) != 0) continue;
@@ -49,8 +55,6 @@ class deploy_run {
       machines_.push_back({one.id, one.host, one.member.address.text()});
       machines_.back().is_observer = one.member.observer;
       machines_.back().member_options = member_add_options(one.member);
-      machines_.back().is_new_certificate_revoked = is_on_list(content_if_present(one.directory / "node.pem"));
-      folders_.push_back(one.directory);
     }
     if (machines_.empty()) throw usage_error("deploy: --skip names all machines");
     pack_files();
@@ -58,6 +62,8 @@ class deploy_run {
 
   int run() {
     const auto plan = check_machines();
+    for (const auto& line : update_.renewals) std::cout << "New certificate: " << printable(line) << "\n";
+    for (const auto& line : update_.warnings) std::cout << "Warning: " << printable(line) << "\n";
     for (const auto& one : machines_) print_findings(one);
     const bool has_list = std::filesystem::exists(options_.directory / revocation_file);
     for (const auto& host : options_.skipped)
@@ -68,6 +74,7 @@ class deploy_run {
       throw usage_error(joined(plan.errors, "\n") + "\nnothing was changed");
     }
     if (plan.steps.empty() && !ends_bootstrap_) {
+      if (!options_.consent.is_dry_run) write_update(options_.directory, update_);
       std::cout << "Nothing to do: the nodes have these files, and are in sync.\n";
       return 0;
     }
@@ -80,6 +87,8 @@ class deploy_run {
     std::cout << std::endl;
     if (!plan.risks.empty() && !options_.allows_downtime) refuse_unattended_risk();
     if (!options_.consent.ask(plan.risks.empty() ? "Deploy?" : "Deploy despite the warning?")) return 0;
+    // The directory must know these files before any machine has them.
+    write_update(options_.directory, update_);
     for (const auto& step : plan.steps) take_step(step);
     // Only an ensemble that serves can tell which machines are not its members yet.
     const bool was_new = std::ranges::all_of(machines_, [](const auto& one) { return one.report.is_new; });
@@ -92,13 +101,14 @@ class deploy_run {
  private:
   void pack_files() {
     archives_.clear();
-    for (const auto& folder : folders_)
-      archives_.push_back(output_of_program({"tar", "-chf", "-", "-C", folder.string(), "."}));
+    for (const auto& one : machines_) archives_.push_back(node_archive(options_.directory, update_.nodes.at(one.host)));
   }
 
   /// The earlier steps have waited until the nodes are in sync, so the ensemble serves. The key needs no restart.
   void turn_bootstrap_off() {
-    record_service(options_.directory);
+    write_file(options_.directory / served_file, "", public_mode);
+    update_ = plan_update(options_.directory, plan_in_directory({.directory = options_.directory}), {});
+    write_update(options_.directory, update_);
     pack_files();
     for (std::size_t index = 0; index < machines_.size(); ++index)
       take_step({.kind = step_kind::reload, .machine = index, .asks_peers = false, .waits = false});
@@ -115,26 +125,39 @@ class deploy_run {
     return is_revoked({options_.directory, content_if_present(options_.directory / "ca.pem"), {}}, certificate);
   }
 
-  std::string apply_line() const {
-    return std::string("sudo troupe apply --from=-") + (options_.overwrites ? " --overwrite" : "");
+  std::string apply_options() const {
+    return " --timeout=" + std::to_string(options_.timeout_s) + (options_.overwrites ? " --overwrite" : "");
+  }
+
+  /// The remote command limits its own waits, and explains them better. So this limit applies only if that command hangs.
+  ssh_limits limits(std::int64_t waits) const {
+    constexpr int login_s = 30;
+    return {options_.timeout_s, waits * options_.timeout_s + login_s};
+  }
+
+  /// A machine does not know where the directory is, so its remedy has a placeholder.
+  void name_directory(std::string& error) const {
+    const auto at = error.find(deployment::update_command("DIR"));
+    if (at == std::string::npos) return;
+    error.replace(at, deployment::update_command("DIR").size(),
+                  deployment::update_command(status::shell_word(options_.directory.string())));
   }
 
   deployment::deploy_plan check_machines() {
     std::vector<std::string> failures;
     for (std::size_t index = 0; index < machines_.size(); ++index) {
       auto& one = machines_[index];
-      const auto result = run_program({"ssh", one.host, apply_line() + " --dry-run --json"}, archives_[index]);
+      std::cout << "Checking " << one.host << std::endl;
+      const auto result = run_on(one.host, apply_shell_line(apply_options() + " --dry-run --json"),
+                                 limits(waits_of_check), archives_[index]);
       if (const auto report = deployment::parse_report(result.output)) {
         one.report = *report;
+        for (auto& error : one.report.errors) name_directory(error);
         one.is_installed_certificate_revoked = is_on_list(report->certificate);
         continue;
       }
-      constexpr int ssh_error = 255;
-      const bool is_unreachable = WIFEXITED(result.status) && WEXITSTATUS(result.status) == ssh_error;
-      failures.push_back(one.host + (is_unreachable
-                                         ? ": ssh has failed. If the machine is dead, add --skip=" + one.host
-                                         : ": `sudo troupe apply` has failed. The machine needs sudo without a "
-                                           "password, and a package of Troupe that is newer than release 0.9"));
+      failures.push_back(ssh_failure(one.host, result) +
+                         (is_unreachable(result) ? ". To go on without it, add --skip=" + one.host : ""));
     }
     if (!failures.empty()) throw std::runtime_error(joined(failures, "\n") + "\nnothing was changed");
     return deployment::plan_deploy(machines_, options_.request);
@@ -150,7 +173,9 @@ class deploy_run {
 
   static void print_findings(const deployment::checked_machine& one) {
     const auto& report = one.report;
-    std::cout << one.host << " (node " << one.id << "):" << (report.differences.empty() ? " no differences\n" : "\n");
+    std::cout << one.host << " (node " << one.id
+              << "):" << (report.differences.empty() && !report.has_work ? " no differences\n" : "\n");
+    if (report.differences.empty() && report.has_work) std::cout << "  only the record of the deployment changes\n";
     for (const auto& line : report.differences) std::cout << "  " << printable(line) << "\n";
     for (const auto& line : report.warnings) std::cout << "  warning: " << printable(line) << "\n";
   }
@@ -183,15 +208,15 @@ class deploy_run {
       const auto line = "sudo troupe member add " + std::to_string(one.id) + " " +
                         status::shell_word(one.peer_address) +
                         " --config-file=/etc/troupe/node.conf --wait=" + timeout + one.member_options;
-      return run_program({"ssh", machines_[step.through].host, line});
+      return run_on(machines_[step.through].host, line, limits(1));
     }
-    auto line = apply_line() + " --timeout=" + timeout;
+    auto line = apply_options();
     if (step.kind == step_kind::install_certificate) line += " --only-certificate";
     if (step.kind == step_kind::restart)
       line += step.is_forced ? " --restart=always --force-restart" : " --restart=always";
     if (!step.asks_peers || step.kind == step_kind::await_sync) line += " --no-peers";
     if (step.waits) line += " --wait";
-    return run_program({"ssh", one.host, line}, archives_[step.machine]);
+    return run_on(one.host, apply_shell_line(line), limits(waits_of_step), archives_[step.machine]);
   }
 
   void take_step(const deployment::deploy_step& step) const {
@@ -199,14 +224,16 @@ class deploy_run {
     const auto result = run_step(step);
     if (result.status == 0) return;
     std::cout << printable_lines(result.output) << std::flush;
+    if (is_unreachable(result))
+      complain(ssh_failure(machines_[step.kind == step_kind::add_member ? step.through : step.machine].host, result));
     throw std::runtime_error("stopped at " + machines_[step.machine].host + " (" + exit_status_text(result.status) +
                              "); the later steps were not taken. Correct the cause, and run this command again");
   }
 
   const deploy_options& options_;
+  directory_update update_;
   bool ends_bootstrap_;  ///< no deployment has seen the ensemble serve yet
   std::vector<deployment::checked_machine> machines_;
-  std::vector<std::filesystem::path> folders_;  ///< of each machine
   std::vector<std::string> archives_;  ///< packed early, so that each machine installs the files that it has checked
 };
 
@@ -215,11 +242,7 @@ int deploy_command(const deploy_options& options) {
   if (directory.empty() || !std::filesystem::exists(directory / members_file))
     throw usage_error("--dir=" + directory.string() + " is not a directory of `troupe init`: it has no file `members`");
   const directory_lock lock(directory);
-  const auto plan = plan_in_directory({.directory = directory});
-  if (!are_node_files_current(directory, plan))
-    throw usage_error(directory.string() + " has changed since the nodes' files were written; first run `troupe init " +
-                      "--dir=" + status::shell_word(directory.string()) + "`");
-  return deploy_run(options, plan).run();
+  return deploy_run(options, plan_in_directory({.directory = directory})).run();
 }
 
 }  // namespace
@@ -232,7 +255,7 @@ run_command add_deploy(CLI::App& app) {
   auto options = std::make_shared<setup::deploy_options>();
   auto* command = app.add_subcommand(
       "deploy",
-      "Installs the files of `troupe init` on the machines, through ssh and sudo.\n"
+      "Brings the machines to the state that a directory of `troupe init` describes, through ssh and sudo.\n"
       "It checks all machines, shows what would change, asks, and then changes one machine at a time.");
   command->add_option("--dir", options->directory, "the directory of `troupe init`")->type_name("DIR")->required();
   auto* dry_run =
@@ -248,6 +271,8 @@ run_command add_deploy(CLI::App& app) {
       ->allow_extra_args(false);
   command->add_flag("--overwrite", options->overwrites,
                     "also replaces edits by hand, and a deployment from another copy of the directory");
+  command->add_flag("--renew", options->renews,
+                    "renews the certificates of the nodes, admin and app, even if none is due");
   command->add_flag("--restart", options->request.restarts_all, "restarts every node, even if no setting needs that");
   command->add_flag("--no-peers", options->request.skips_peers, "goes on even if peers would refuse the new files");
   command->add_option("--timeout", options->timeout_s, "limit of each wait for a node (default: 300)")

@@ -4,8 +4,6 @@
 #include <iostream>
 #include <memory>
 
-#include "actors/peer/secret.hpp"
-#include "base/secret_file.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "server/config/secret_files.hpp"
@@ -15,15 +13,12 @@
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
-#include "tools/commands/setup/named_files.hpp"
-#include "tools/commands/setup/revocation.hpp"
+#include "tools/commands/setup/node_files.hpp"
 #include "tools/commands/setup/secured_ensemble.hpp"
 
 namespace troupe::tools::setup {
 
 namespace {
-
-const std::string days_file = "days";
 
 struct init_options {
   init_request request;
@@ -31,77 +26,27 @@ struct init_options {
   std::string rotation_step;  ///< empty: none
 };
 
-int remembered_days(const std::filesystem::path& directory) {
-  const auto file = directory / days_file;
-  if (!std::filesystem::exists(file)) return default_days;
-  const auto days = parse_integer<int>(secret_text(read_text_file(file))).value_or(0);
-  check_days(file.string(), days);
-  return days;
-}
-
-/// A new CA or secret would cut a machine off from the others, and a new key would make the backups unreadable.
-void require_earlier_secrets(const std::filesystem::path& directory, const init_plan& plan) {
-  std::vector<std::string> names;
-  if (plan.uses_ca && !plan.is_ca_new) names = {"ca.pem", "ca.key"};
-  for (const auto& secret : plan.secrets)
-    if (!secret.is_new) names.push_back(secret.file_name);
-  for (const auto& name : names) {
-    if (std::filesystem::exists(directory / name)) continue;
-    throw usage_error((directory / name).string() +
-                      " is missing, and `troupe init` never replaces a secret that nodes may use: put the file back");
-  }
-}
-
-void write_plan(const std::filesystem::path& directory, const init_plan& plan, int days) {
-  std::vector<node_place> places;
-  places.reserve(plan.machines.size());
-  for (const auto& one : plan.machines) {
-    auto names = one.further_names;
-    names.insert(names.begin(), one.host);
-    if (std::ranges::count(names, one.member.address.host) == 0) names.push_back(one.member.address.host);
-    // A browser reaches the console through a tunnel.
-    if (std::ranges::count(names, "localhost") == 0) names.emplace_back("localhost");
-    places.push_back({names, one.directory});
-  }
-  if (plan.uses_ca) write_certificates(directory, places, days, usage::client);
-  copy_named_files(directory, plan);
-  for (const auto& secret : plan.secrets) {
-    const auto file = directory / secret.file_name;
-    if (!std::filesystem::exists(file)) write_file(file, peer::new_secret() + "\n", secret_mode);
-    const auto bytes = read_secret_file(file);
-    for (const auto& one : plan.machines) write_file(one.directory / secret.file_name, bytes, secret_mode);
-  }
-  if (plan.uses_ca && std::filesystem::exists(directory / revocation_file)) {
-    const auto list = read_secret_file(directory / revocation_file);
-    for (const auto& one : plan.machines) write_file(one.directory / revocation_file, list, public_mode);
-  }
-  const auto settings_mode = has_passwords(plan.config) ? secret_mode : public_mode;
-  for (const auto& one : plan.machines)
-    write_file(one.directory / "node.conf", one.node_conf, has_passwords(one.config) ? secret_mode : public_mode);
-  if (!plan.prometheus_job.empty()) write_file(directory / "prometheus.yml", plan.prometheus_job, public_mode);
-  write_history(directory, plan);
-  // These two files come last: once they exist, a later run refuses to create a missing secret.
-  write_file(directory / members_file, plan.members, public_mode);
-  write_file(directory / settings_file, plan.settings, settings_mode);
-}
-
 /// A later run only adds machines. Without this list, a misspelled host of an earlier run would stay a member unnoticed.
 void print_machines(std::ostream& out, const std::filesystem::path& directory, const init_plan& plan) {
   const auto name = [](const machine& one) { return one.host + (one.is_new ? " (new)" : ""); };
   out << "\nThe machines are " << joined(plan.machines, ", ", name) << ". To drop one, delete its line in "
-      << (directory / members_file).string() << ", and run this command again.\n"
+      << (directory / members_file).string() << ".\n"
       << "If that node has already run, first remove it with `troupe member remove`.\n";
 }
 
-void print_instructions(std::ostream& out, const init_options& options, const init_plan& plan, int days) {
+std::string validity_text(const init_plan& plan, std::optional<int> days) {
+  if (!plan.uses_ca) return "No setting needs a certificate.\n";
+  if (!days) return "The certificates stay as they are.\n";
+  if (*days < 0) return "No certificate is valid, because the CA has expired.\n";
+  return "All certificates are valid for " + std::to_string(*days) + (*days == 1 ? " day" : " days") + " from now.\n";
+}
+
+void print_instructions(std::ostream& out, const init_options& options, const init_plan& plan,
+                        std::optional<int> days) {
   const auto& directory = options.request.directory;
   const auto file = [&](const std::string& name) { return (directory / name).string(); };
   out << (plan.is_first_run ? "Wrote the files of a secured ensemble to " : "Updated the files in ")
-      << directory.string() << ". "
-      << (!plan.uses_ca ? "No setting needs a certificate.\n"
-          : days < 0    ? "No certificate is valid, because the CA has expired.\n"
-                        : "All certificates are valid for " + std::to_string(days) + (days == 1 ? " day" : " days") +
-                           " from now.\n")
+      << directory.string() << ". " << validity_text(plan, days)
       << "Keep that directory secret, and keep a copy of it: it has the keys of the ensemble.\n";
   if (const auto& repository = options.request.repository) {
     out << (repository->starts_with('/')
@@ -133,20 +78,25 @@ int init_command(const init_options& options) {
   ensure_directory(directory, private_directory_mode);
   const directory_lock lock(directory);
   const auto plan = plan_in_directory(options.request);
-  require_earlier_secrets(directory, plan);
-  const auto days = options.days ? *options.days : remembered_days(directory);
+  require_secrets(directory, plan);
   const auto advice = options.rotation_step.empty() ? "" : rotate_ca(directory, options.rotation_step);
-  const auto valid_days = plan.uses_ca ? check_ca(read_or_create_ca(directory), days) : days;
-  if (valid_days < 0 && options.rotation_step.empty())
+  // The first step of a rotation is also the remedy for a lost key.
+  const bool renews = options.rotation_step != "trust" || std::filesystem::exists(directory / "ca.key");
+  const auto update = plan_update(directory, plan, {renews, options.days});
+  if (update.valid_days.value_or(0) < 0 && options.rotation_step.empty())
     throw usage_error("nothing was changed: run this command with --rotate-ca=trust, and then with --rotate-ca=switch");
-  write_plan(directory, plan, days);
-  if (options.days) write_file(directory / days_file, std::to_string(days) + "\n", public_mode);
+  write_update(directory, update);
+  if (options.days) write_file(directory / days_file, std::to_string(*options.days) + "\n", public_mode);
+  // These two files come last: once they exist, a later run refuses to create a missing secret.
+  write_file(directory / members_file, plan.members, public_mode);
+  write_file(directory / settings_file, plan.settings, has_passwords(plan.config) ? secret_mode : public_mode);
+  for (const auto& warning : update.warnings) complain("warning: " + warning);
   for (const auto& one : plan.machines) {
     if (one.is_new && one.host.find('_') != std::string::npos)
       complain("warning: ZooKeeper's Java client cannot connect to " + one.host +
                " with TLS, because the name has '_'");
   }
-  print_instructions(std::cout, options, plan, valid_days);
+  print_instructions(std::cout, options, plan, update.valid_days);
   if (!advice.empty()) std::cout << "\nRotation of the CA: deploy these files, and " << advice << ".\n";
   return std::cout.flush() ? 0 : 1;
 }

@@ -6,10 +6,11 @@
 ///   DIR/machines/HOST.conf    the settings in which one machine differs; the user writes it
 ///   DIR/machines/HOST/        see named_files.hpp
 ///   DIR/ca.pem, ca.key, admin.pem, app.pem, peer-secret, backup.key
-///   DIR/issued.crt, ca.crl    see revocation.hpp
+///   DIR/issued.jsonl    see issued_file.hpp
+///   DIR/ca.crl          see revocation.hpp
 ///   DIR/days            the last --days
-///   DIR/next-ca/        see ca_rotation.hpp
-///   DIR/.history        see init_directory.hpp
+///   DIR/next-ca/, former-ca/    see ca_rotation.hpp
+///   DIR/.history        see deployment_state.hpp
 ///   DIR/served          empty; `troupe deploy` creates it once the ensemble has served
 ///   DIR/prometheus.yml
 ///   DIR/nodes/HOST/     what belongs into /etc/troupe on that machine; made from the files above by every run
@@ -27,6 +28,7 @@ namespace troupe::tools::setup {
 inline const std::string settings_file = "common.conf";
 inline const std::string members_file = "members";
 inline const std::string machines_folder = "machines";
+inline const std::string days_file = "days";
 inline const std::string served_file = "served";
 inline const std::string node_conf_heading = "; Written by `troupe init`.";
 

@@ -94,26 +94,12 @@ std::set<std::string> files_read_by(const node_config& config,
   return names;
 }
 
-void copy_named_files(const std::filesystem::path& directory, const init_plan& plan) {
-  for (const auto& one : plan.machines) {
-    ensure_directory(one.directory, public_directory_mode);
-    for (const auto& [name, source] : sources_for(directory, plan, one)) {
-      const auto target = one.directory / name;
-      if (directory / source == target) continue;
-      ensure_directory(target.parent_path(), public_directory_mode);
-      write_file(target, content_if_present(directory / source), secret_mode);
-    }
-  }
-}
-
-std::vector<std::string> further_state_files(const std::filesystem::path& directory, const init_plan& plan) {
-  std::set<std::string> names;
-  for (const auto& one : plan.machines) {
-    const auto own = machines_folder + "/" + one.host + ".conf";
-    if (std::filesystem::exists(directory / own)) names.insert(own);
-    for (const auto& [name, source] : sources_for(directory, plan, one)) names.insert(source.string());
-  }
-  return {names.begin(), names.end()};
+std::map<std::string, std::string> named_files_of(const std::filesystem::path& directory, const init_plan& plan,
+                                                  const machine& one) {
+  std::map<std::string, std::string> files;
+  for (const auto& [name, source] : sources_for(directory, plan, one))
+    if (directory / source != one.directory / name) files[name] = content_if_present(directory / source);
+  return files;
 }
 
 }  // namespace troupe::tools::setup

@@ -4,9 +4,9 @@
 
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "tools/commands/setup/init_plan.hpp"
 
@@ -18,10 +18,8 @@ std::set<std::string> files_named_by(const node_config&);
 /// Those, and the keytabs that its JAAS files name. `content`: of a file, by its relative name; empty if it is missing.
 std::set<std::string> files_read_by(const node_config&, const std::function<std::string(const std::string&)>& content);
 
-/// Writes the named files into each nodes/HOST.
-void copy_named_files(const std::filesystem::path& directory, const init_plan&);
-
-/// The machines' own settings, and the named files that the directory has. The paths are relative to it.
-std::vector<std::string> further_state_files(const std::filesystem::path& directory, const init_plan&);
+/// The contents of the named files that belong into the machine's folder nodes/HOST, by name.
+std::map<std::string, std::string> named_files_of(const std::filesystem::path& directory, const init_plan&,
+                                                  const machine&);
 
 }  // namespace troupe::tools::setup

@@ -1,6 +1,5 @@
 #include "tools/commands/setup/revocation.hpp"
 
-#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -8,31 +7,30 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 #include <stdexcept>
+#include <utility>
 
+#include "actors/peer/secret.hpp"
 #include "base/hex.hpp"
 #include "base/net/io/tls_stream.hpp"
-#include "base/net/tls/distinguished_name.hpp"
 #include "base/net/tls/revocation_lists.hpp"
+#include "base/printable.hpp"
 #include "base/secret_file.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/setup/ca_rotation.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/issued_file.hpp"
 
 namespace troupe::tools::setup {
 
 namespace {
 
 namespace fs = std::filesystem;
+using deployment::issued_certificate;
+using deployment::issued_record;
 using tls::certificate_ptr;
 using tls::crl_ptr;
-
-const std::string issued_file = "issued.crt";
-
-/// Commands that run at the same time must not lose each other's entries. The lock is on ca.key, because no command replaces that file.
-struct ca_lock : held_lock {
-  explicit ca_lock(const ca_files& ca) : held_lock(ca.directory / "ca.key", O_RDONLY) {}
-};
 
 void require_openssl(bool worked) {
   if (!worked) throw std::runtime_error("cannot write the revocation list: " + io::last_tls_complaint());
@@ -47,43 +45,28 @@ std::string written_pem(Write write) {
   return {data, static_cast<std::size_t>(size)};
 }
 
-/// Null if the text holds no certificate.
-certificate_ptr first_certificate(const std::string& pem) try {
-  const auto all = tls::parse_key_store(pem, {}, tls::store_part::certificates).certificates;
-  return all.empty() ? nullptr : all.front();
-} catch (const std::runtime_error&) {
-  return nullptr;
+tls::certificate_id id_of(const issued_certificate& issued) {
+  const auto id = tls::certificate_id::parse(issued.id);
+  if (!id) throw usage_error(issued_file + " has the invalid id '" + printable(issued.id) + "'; restore the file");
+  return *id;
 }
 
-std::vector<certificate_ptr> certificates_in_file(const fs::path& file) {
-  std::string prefix;
-  try {
-    const auto bytes = read_secret_file(file);
-    prefix = file.string() + ": ";
-    return tls::parse_key_store(bytes, {}, tls::store_part::certificates).certificates;
-  } catch (const std::runtime_error& e) {
-    throw usage_error(prefix + e.what());
-  }
-}
+/// Without the sign, which is the first byte.
+std::string serial_of(const issued_certificate& issued) { return bytes_to_hex(id_of(issued).serial.substr(1)); }
 
-bool is_issued_by(const certificate_ptr& ca, const certificate_ptr& certificate) {
-  const bool is_issued = certificate && X509_cmp(ca.get(), certificate.get()) != 0 &&
-                         X509_verify(certificate.get(), X509_get0_pubkey(ca.get())) == 1;
-  ERR_clear_error();
-  return is_issued;
+/// A revocation list names a CA only by its name.
+bool is_of_ca(const issued_certificate& issued, const certificate_ptr& ca) {
+  return id_of(issued).issuer == tls::name_hash(X509_get_subject_name(ca.get()));
 }
 
 struct list_file {
   std::vector<crl_ptr> parsed{};
   tls::revocation_lists applied{};
 
-  bool revokes(const certificate_ptr& certificate) const {
-    return applied.revokes_any(std::array{tls::certificate_id(*certificate)});
-  }
+  bool revokes(const tls::certificate_id& id) const { return applied.revokes_any(std::array{id}); }
 };
 
-list_file read_lists(const ca_files& ca) {
-  const auto file = ca.directory / revocation_file;
+list_file read_lists(const fs::path& file) {
   if (!fs::exists(file)) return {};
   const auto bytes = read_secret_file(file);
   try {
@@ -94,104 +77,52 @@ list_file read_lists(const ca_files& ca) {
   }
 }
 
-struct known_certificate {
-  certificate_ptr certificate;
-  std::vector<fs::path> files{};
-  bool is_chosen = false;
-};
+long number_of(const crl_ptr& list) {
+  const std::unique_ptr<ASN1_INTEGER, decltype(&ASN1_INTEGER_free)> number(
+      static_cast<ASN1_INTEGER*>(X509_CRL_get_ext_d2i(list.get(), NID_crl_number, nullptr, nullptr)),
+      ASN1_INTEGER_free);
+  return number ? ASN1_INTEGER_get(number.get()) : 0;
+}
 
-class known_certificates {
- public:
-  /// Also reads the certificates' own files, because earlier releases kept no issued.crt.
-  known_certificates(const fs::path& directory, certificate_ptr ca) : ca_(std::move(ca)) {
-    if (fs::exists(directory / issued_file))
-      for (const auto& one : certificates_in_file(directory / issued_file)) add(one);
-    constexpr int depth_of_nodes = 2;  // nodes/HOST/node.pem
-    fs::recursive_directory_iterator entry(directory, fs::directory_options::skip_permission_denied);
-    for (; entry != fs::recursive_directory_iterator(); ++entry) {
-      if (entry.depth() == depth_of_nodes) entry.disable_recursion_pending();
-      if (entry->path().extension() != ".pem" || !entry->is_regular_file()) continue;
-      if (auto* known = add(first_certificate(read_secret_file(entry->path())))) known->files.push_back(entry->path());
-    }
-  }
-
-  void choose_file(const fs::path& file) {
-    const auto found = certificates_in_file(file);
-    auto* known = found.empty() ? nullptr : add(found.front());
-    if (known == nullptr)
-      throw usage_error("certs: " + file.string() +
-                        " does not begin with a certificate that this CA has issued; give the --dir of its CA");
-    choose_key_of(known->certificate);
-  }
-
-  void choose_name(const std::string& name) {
-    const auto wanted = common_name(name);
-    bool is_known = false;
-    for (const auto& one : all_) {
-      std::string text(wanted.size() + 2, '\0');
-      const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(one.certificate.get()), NID_commonName,
-                                                 text.data(), static_cast<int>(text.size()));
-      text.resize(std::max(size, 0));
-      if (text != wanted) continue;
-      choose_key_of(one.certificate);
-      is_known = true;
-    }
-    if (!is_known)
-      throw usage_error("certs: this directory has no certificate for '" + name +
-                        "'; check the name, or give the path of a file with the certificate");
-  }
-
-  const std::vector<known_certificate>& all() const { return all_; }
-
- private:
-  /// Null for a certificate of another CA.
-  known_certificate* add(const certificate_ptr& certificate) {
-    if (!is_issued_by(ca_, certificate)) return nullptr;
-    const auto is_same = [&](const auto& one) { return X509_cmp(one.certificate.get(), certificate.get()) == 0; };
-    const auto found = std::ranges::find_if(all_, is_same);
-    return found != all_.end() ? &*found : &all_.emplace_back(known_certificate{certificate});
-  }
-
-  void choose_key_of(const certificate_ptr& certificate) {
-    for (auto& one : all_)
-      if (EVP_PKEY_eq(X509_get0_pubkey(one.certificate.get()), X509_get0_pubkey(certificate.get())) == 1)
-        one.is_chosen = true;
-  }
-
-  const certificate_ptr ca_;
-  std::vector<known_certificate> all_;
-};
+/// The signs and the bytes of the serial numbers.
+std::set<std::string> serials_in(const crl_ptr& list) {
+  std::set<std::string> serials;
+  const auto* entries = X509_CRL_get_REVOKED(list.get());
+  for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i)
+    serials.insert(tls::serial_key(*X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
+  return serials;
+}
 
 /// The next revocation list of a CA.
 class list_builder {
  public:
-  explicit list_builder(const ca_files& files)
-      : ca_(first_certificate(files.certificate)),
-        key_(tls::parse_key_store(files.key, {}, tls::store_part::keys_and_certificates).keys.at(0)) {
+  list_builder(certificate_ptr ca, tls::key_ptr key) : ca_(std::move(ca)), key_(std::move(key)) {
     require_openssl(list_ && now_);
   }
 
-  /// False if another CA has signed the list.
-  bool continue_list(const crl_ptr& former) {
-    const bool is_own = X509_CRL_verify(former.get(), X509_get0_pubkey(ca_.get())) == 1;
-    ERR_clear_error();
-    if (!is_own) return false;
+  void continue_list(const crl_ptr& former) {
     const auto* entries = X509_CRL_get_REVOKED(former.get());
-    for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i)
-      add_entry(X509_REVOKED_dup(sk_X509_REVOKED_value(entries, i)));
-    const integer number(
-        static_cast<ASN1_INTEGER*>(X509_CRL_get_ext_d2i(former.get(), NID_crl_number, nullptr, nullptr)),
-        ASN1_INTEGER_free);
-    if (number) number_ = std::max(number_, ASN1_INTEGER_get(number.get()) + 1);
-    return true;
+    for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
+      const auto* entry = sk_X509_REVOKED_value(entries, i);
+      if (serials_.insert(tls::serial_key(*X509_REVOKED_get0_serialNumber(entry))).second)
+        add_entry(X509_REVOKED_dup(entry));
+    }
+    number_ = std::max(number_, number_of(former) + 1);
   }
 
-  void add(const certificate_ptr& certificate) {
+  void add(const tls::certificate_id& id) {
+    if (!serials_.insert(id.serial).second) return;
+    const integer serial(ASN1_STRING_type_new(id.serial.front() == '-' ? V_ASN1_NEG_INTEGER : V_ASN1_INTEGER),
+                         ASN1_INTEGER_free);
     auto* entry = X509_REVOKED_new();
     add_entry(entry);
-    require_openssl(X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(certificate.get())) == 1 &&
+    require_openssl(serial &&
+                    ASN1_STRING_set(serial.get(), id.serial.data() + 1, static_cast<int>(id.serial.size() - 1)) == 1 &&
+                    X509_REVOKED_set_serialNumber(entry, serial.get()) == 1 &&
                     X509_REVOKED_set_revocationDate(entry, now_.get()) == 1);
   }
+
+  const std::set<std::string>& serials() const { return serials_; }
 
   /// Nothing renews this list on a schedule, so it is valid for as long as the CA.
   std::string signed_pem() {
@@ -224,56 +155,157 @@ class list_builder {
   const tls::key_ptr key_;
   const crl_ptr list_{X509_CRL_new(), X509_CRL_free};
   const std::unique_ptr<ASN1_TIME, decltype(&ASN1_TIME_free)> now_{X509_gmtime_adj(nullptr, 0), ASN1_TIME_free};
+  std::set<std::string> serials_;
   long number_ = 1;
 };
 
-std::string serial_of(const certificate_ptr& certificate) {
-  const auto* serial = X509_get0_serialNumber(certificate.get());
-  return bytes_to_hex({reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
-                       static_cast<std::size_t>(ASN1_STRING_length(serial))});
+std::string pem_of_list(const crl_ptr& list) {
+  return written_pem([&](BIO* out) { return PEM_write_bio_X509_CRL(out, list.get()); });
+}
+
+/// Null if the directory lacks the key of this CA.
+tls::key_ptr key_of_ca(const fs::path& directory, const certificate_ptr& ca) {
+  for (const auto& file : ca_key_files(directory)) {
+    for (const auto& key :
+         tls::parse_key_store(read_secret_file(file), {}, tls::store_part::keys_and_certificates).keys) {
+      const bool matches = X509_check_private_key(ca.get(), key.get()) == 1;
+      ERR_clear_error();
+      if (matches) return key;
+    }
+  }
+  return nullptr;
+}
+
+/// The certificates that must be on a list. A renewal keeps the key, so the revocation of a certificate covers its renewals.
+std::vector<issued_certificate> due_certificates(const issued_record& record, const list_file& lists,
+                                                 const issued_record::selection& is_chosen) {
+  return record.with_same_keys([&](const issued_certificate& one) {
+    return is_chosen(one) || record.is_revoked_by_name(one) || lists.revokes(id_of(one));
+  });
+}
+
+/// Writes one list for each CA, with the entries of all `lists` of that CA and with its `due` certificates.
+void write_lists(const fs::path& directory, std::vector<crl_ptr> lists, const std::vector<issued_certificate>& due) {
+  std::ranges::stable_sort(lists, std::greater<>{}, number_of);
+  std::string text;
+  for (const auto& ca : trusted_cas(directory)) {
+    const auto key = key_of_ca(directory, ca);
+    if (!key) continue;
+    list_builder next(ca, key);
+    std::vector<crl_ptr> own;
+    for (const auto& list : std::exchange(lists, {}))
+      (X509_CRL_verify(list.get(), X509_get0_pubkey(ca.get())) == 1 ? own : lists).push_back(list);
+    ERR_clear_error();
+    for (const auto& list : own) next.continue_list(list);
+    for (const auto& one : due)
+      if (is_of_ca(one, ca)) next.add(id_of(one));
+    if (next.serials().empty()) continue;
+    text += !own.empty() && serials_in(own.front()) == next.serials() ? pem_of_list(own.front()) : next.signed_pem();
+  }
+  // Without the key of a CA, its newest list stays as it is.
+  std::set<unsigned long> issuers;
+  for (const auto& list : lists)
+    if (issuers.insert(tls::name_hash(X509_CRL_get_issuer(list.get()))).second) text += pem_of_list(list);
+  if (text != content_if_present(directory / revocation_file))
+    write_file(directory / revocation_file, text, public_mode);
+}
+
+/// Nothing if the certificate's CA is no longer trusted.
+std::optional<std::string> unlisted_text(const fs::path& directory, const std::vector<certificate_ptr>& cas,
+                                         const issued_certificate& issued) {
+  const auto ca = std::ranges::find_if(cas, [&](const certificate_ptr& one) { return is_of_ca(issued, one); });
+  if (ca == cas.end()) return std::nullopt;
+  const auto text =
+      printable(issued.subject) + " with the serial number " + serial_of(issued) + " is still valid, because ";
+  if (key_of_ca(directory, *ca))
+    return text + revocation_file + " lacks it; run `troupe certs --revoke` with that name again";
+  return text +
+         "this directory lacks the key of its CA. Revoke it in a copy that has the key, or drop that CA: "
+         "complete a rotation with `troupe init --rotate-ca=finish`, and deploy with --restart";
 }
 
 }  // namespace
 
-void record_issued(const ca_files& ca, const std::string& pem) {
-  const auto certificate = first_certificate(pem);
-  if (!is_issued_by(first_certificate(ca.certificate), certificate)) return;
-  const ca_lock lock(ca);
-  const auto file = ca.directory / issued_file;
-  const auto recorded = fs::exists(file) ? read_secret_file(file) : std::string();
-  const auto added = written_pem([&](BIO* out) { return PEM_write_bio_X509(out, certificate.get()); });
-  if (recorded.find(added) == std::string::npos) write_file(file, recorded + added, public_mode);
-}
-
 bool is_revoked(const ca_files& ca, const std::string& pem) {
-  const auto certificate = first_certificate(pem);
-  return certificate && read_lists(ca).revokes(certificate);
+  const auto chain = parsed_certificates(pem);
+  return !chain.empty() && read_lists(ca.directory / revocation_file).revokes(tls::certificate_id(*chain.front()));
 }
 
-std::vector<revoked_certificate> revoke(const ca_files& ca, const std::vector<std::string>& names_or_files) {
-  const ca_lock lock(ca);
-  const auto issuer = first_certificate(ca.certificate);
-  known_certificates known(ca.directory, issuer);
-  for (const auto& one : names_or_files) {
-    const bool is_file = one.find('/') != std::string::npos || one.ends_with(".pem") || one.ends_with(".crt");
-    is_file ? known.choose_file(one) : known.choose_name(one);
+revocation_result revoke(const fs::path& directory, const std::vector<std::string>& names_or_files) {
+  const issued_lock lock(directory);
+  auto record = read_issued(directory);
+  auto files = add_certificate_files(directory, record);
+  std::set<std::string> ids;
+  std::set<std::string> names;
+  for (const auto& argument : names_or_files) {
+    if (argument.find('/') != std::string::npos || argument.ends_with(".pem") || argument.ends_with(".crt")) {
+      const auto entry = issued_entry_of_file(directory, argument);
+      if (!entry)
+        throw usage_error("certs: " + argument +
+                          " does not begin with a certificate that this CA has issued; give the --dir of its CA");
+      record.add(*entry);
+      ids.insert(entry->id);
+    } else if (record.has_name(common_name(argument))) {
+      names.insert(common_name(argument));
+    } else {
+      throw usage_error("certs: this directory has no certificate for '" + argument +
+                        "'; check the name, or give the path of a file with the certificate");
+    }
   }
-  const auto former = read_lists(ca);
-  list_builder next(ca);
-  std::string of_other_cas;
-  for (const auto& list : former.parsed)
-    if (!next.continue_list(list))
-      of_other_cas += written_pem([&](BIO* out) { return PEM_write_bio_X509_CRL(out, list.get()); });
-  std::vector<revoked_certificate> revoked;
-  for (const auto& one : known.all()) {
-    if (!one.is_chosen) continue;
-    const bool was_listed = former.revokes(one.certificate);
-    if (!was_listed) next.add(one.certificate);
-    revoked.push_back({tls::identity_of(*one.certificate), serial_of(one.certificate), one.files, was_listed});
+  constexpr std::size_t id_digits = 16;
+  for (const auto& name : names) record.revoke_name(name, peer::new_secret().substr(0, id_digits));
+  const auto is_chosen = [&](const issued_certificate& one) {
+    return ids.contains(one.id) || names.contains(one.name);
+  };
+  const auto former = read_lists(directory / revocation_file);
+  write_issued(directory, record, lock);
+  write_lists(directory, former.parsed, due_certificates(record, former, is_chosen));
+
+  const auto lists = read_lists(directory / revocation_file);
+  const auto cas = trusted_cas(directory);
+  revocation_result result;
+  for (const auto& one : record.with_same_keys(is_chosen)) {
+    if (lists.revokes(id_of(one)))
+      result.revoked.push_back({one.subject, serial_of(one), files[one.id], former.revokes(id_of(one))});
+    else if (const auto failure = unlisted_text(directory, cas, one))
+      result.failures.push_back(*failure);
   }
-  if (!std::ranges::all_of(revoked, &revoked_certificate::was_listed))
-    write_file(ca.directory / revocation_file, next.signed_pem() + of_other_cas, public_mode);
-  return revoked;
+  return result;
+}
+
+std::vector<revoked_certificate> merge_revocations(const fs::path& directory, const issued_record& other,
+                                                   const fs::path& other_list_file) {
+  const issued_lock lock(directory);
+  auto record = read_issued(directory);
+  record.merge(other);
+  const auto own_lists = read_lists(directory / revocation_file);
+  const auto other_lists = read_lists(other_list_file);
+  auto all = other_lists.parsed;
+  all.insert(all.end(), own_lists.parsed.begin(), own_lists.parsed.end());
+  const auto due =
+      due_certificates(record, own_lists, [&](const auto& one) { return other_lists.revokes(id_of(one)); });
+  if (!record.text().empty()) write_issued(directory, record, lock);
+  write_lists(directory, all, due);
+
+  const auto lists = read_lists(directory / revocation_file);
+  std::vector<revoked_certificate> added;
+  for (const auto& one : due) {
+    const auto id = id_of(one);
+    if (lists.revokes(id) && !own_lists.revokes(id) && !other_lists.revokes(id))
+      added.push_back({one.subject, serial_of(one)});
+  }
+  return added;
+}
+
+std::vector<std::string> unlisted_revocations(const fs::path& directory, const issued_record& record) {
+  const auto lists = read_lists(directory / revocation_file);
+  const auto cas = trusted_cas(directory);
+  std::vector<std::string> failures;
+  for (const auto& one : due_certificates(record, lists, [](const auto&) { return false; })) {
+    if (lists.revokes(id_of(one))) continue;
+    if (const auto failure = unlisted_text(directory, cas, one)) failures.push_back(*failure);
+  }
+  return failures;
 }
 
 }  // namespace troupe::tools::setup

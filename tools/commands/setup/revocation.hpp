@@ -1,20 +1,15 @@
 #pragma once
-/// Revokes certificates of the CA in a directory. Two files in that directory serve this:
-///
-///   issued.crt   every certificate that the CA has issued, without keys. A renewal overwrites NAME.pem, but the older certificate stays valid.
-///   ca.crl       the revocation list, for the key `tls-crl`. The lists of former CAs stay in it.
+/// Revokes the certificates of a directory. DIR/ca.crl has a revocation list of each CA, for the key `tls-crl`.
 
 #include <string>
 #include <vector>
 
 #include "tools/commands/setup/certificates.hpp"
+#include "tools/deployment/issued_record.hpp"
 
 namespace troupe::tools::setup {
 
 inline const std::string revocation_file = "ca.crl";
-
-/// Adds the first certificate in this PEM text to issued.crt, if the CA has signed it.
-void record_issued(const ca_files&, const std::string& pem);
 
 /// Whether ca.crl names the first certificate in this PEM text.
 bool is_revoked(const ca_files&, const std::string& pem);
@@ -26,8 +21,22 @@ struct revoked_certificate {
   bool was_listed = false;                     ///< by an earlier run
 };
 
+struct revocation_result {
+  std::vector<revoked_certificate> revoked{};
+  std::vector<std::string> failures{};  ///< as `unlisted_revocations` returns them
+};
+
 /// An argument is a name, which stands for all certificates issued for it, or a file with one certificate. All certificates with the
 /// same key as one of those are revoked too. Throws usage_error, and then changes nothing.
-std::vector<revoked_certificate> revoke(const ca_files&, const std::vector<std::string>& names_or_files);
+revocation_result revoke(const std::filesystem::path& directory, const std::vector<std::string>& names_or_files);
+
+/// Adds the record and the lists of another copy of the directory. The revocations of each copy then cover the certificates of both.
+/// The file may be missing. Returns the certificates that neither copy had listed.
+std::vector<revoked_certificate> merge_revocations(const std::filesystem::path& directory,
+                                                   const deployment::issued_record&,
+                                                   const std::filesystem::path& other_list_file);
+
+/// A message with a remedy for each certificate of a trusted CA that is revoked, although ca.crl does not name it.
+std::vector<std::string> unlisted_revocations(const std::filesystem::path& directory, const deployment::issued_record&);
 
 }  // namespace troupe::tools::setup

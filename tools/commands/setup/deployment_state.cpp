@@ -1,0 +1,70 @@
+#include "tools/commands/setup/deployment_state.hpp"
+
+#include <algorithm>
+#include <iostream>
+
+#include "base/plain_text.hpp"
+#include "base/printable.hpp"
+#include "base/text.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/issued_file.hpp"
+#include "tools/commands/setup/revocation.hpp"
+#include "tools/deployment/apply_plan.hpp"
+#include "tools/deployment/history.hpp"
+
+namespace troupe::tools::setup {
+
+namespace {
+
+const std::string next_ca_file = "next-ca/ca.pem";
+
+/// A machine chooses these names, and they become paths in the directory.
+bool is_state_file(const std::filesystem::path& name) {
+  if (name.parent_path() == machines_folder && name.extension() == ".conf") return true;
+  return std::ranges::count(std::vector{settings_file, members_file, days_file, served_file, issued_file, next_ca_file},
+                            name.string()) != 0;
+}
+
+}  // namespace
+
+std::map<std::string, std::string> state_files(const std::filesystem::path& directory, const init_plan& plan,
+                                               std::optional<int> days, const std::string& issued) {
+  std::map<std::string, std::string> files{{settings_file, plan.settings}, {members_file, plan.members}};
+  std::vector names{days_file, served_file, next_ca_file};
+  for (const auto& one : plan.machines) names.push_back(machines_folder + "/" + one.host + ".conf");
+  for (const auto& name : names)
+    if (std::filesystem::exists(directory / name)) files[name] = content_if_present(directory / name);
+  if (days) files[days_file] = std::to_string(*days) + "\n";
+  if (!issued.empty()) files[issued_file] = issued;
+  const auto index = joined(files, "\n", [](const auto& one) { return one.first; }) + "\n";
+  files[state_index_file] = index;
+  return files;
+}
+
+std::map<std::string, std::string> read_state(const std::filesystem::path& folder) {
+  const auto state = folder / deployment::state_folder;
+  std::map<std::string, std::string> files;
+  for (const auto& name : split(plain_text(content_if_present(state / state_index_file)), '\n')) {
+    if (!is_state_file(name)) continue;
+    if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(state / name)))
+      throw usage_error("a machine lacks /etc/troupe/" + deployment::state_folder + printable(name) +
+                        ", which is a part of its last deployment; copy that file from another machine");
+    files[name] = content_if_present(state / name);
+  }
+  return files;
+}
+
+void merge_records(const std::filesystem::path& directory, const std::filesystem::path& folder) {
+  const auto issued =
+      parse_issued(read_state(folder)[issued_file], "/etc/troupe/" + deployment::state_folder + issued_file);
+  for (const auto& one : merge_revocations(directory, issued, folder / revocation_file))
+    std::cout << "Revoked: " << printable(one.subject) << ", serial number " << one.serial
+              << ", which one copy of the directory has issued without knowing of a revocation in another copy\n";
+  // The history comes last, because it lets the directory deploy.
+  const auto history = deployment::merged_history(read_history(directory), read_history(folder));
+  if (!history.empty()) write_file(directory / deployment::history_file, joined(history, "\n") + "\n", secret_mode);
+}
+
+}  // namespace troupe::tools::setup
