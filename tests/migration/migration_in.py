@@ -112,6 +112,17 @@ class WayIn(WayInCase):
         self.passed = True
 
 
+class ServerDown(WayInCase):
+    def test_a_step_that_would_stop_the_quorum_needs_an_option(self):
+        machines = self.start_machines()
+        dry_run = "in", 1, "--no-service", "--dry-run"
+        machines.migrate(*dry_run)
+        machines.stop(3)
+        self.assertRegex(machines.migrate(*dry_run, code=2), "server 3 at .* is down.*--allow-downtime")
+        self.assertRegex(machines.migrate(*dry_run, "--allow-downtime"), "server 3 at .* is down")
+        self.passed = True
+
+
 class Logins(WayInCase):
     def test_the_node_must_demand_the_login_that_only_zookeepers_process_shows(self):
         machines = DemandsLogin(2)

@@ -477,5 +477,32 @@ TEST_CASE_FIXTURE(scene, "the plan says how to keep ZooKeeper's disks, but not o
   CHECK_FALSE(says("disk of dataDir"));
 }
 
+TEST_CASE_FIXTURE(scene, "a step that stops the quorum is refused only while another voter is down") {
+  using enum voter_state;
+  const auto is_refused_with = [&](const std::vector<voter_state>& others) {
+    std::string lines;
+    machine.other_voters.clear();
+    for (std::size_t id = 2; id < others.size() + 2; ++id) {
+      if (id > 2) lines += "server." + std::to_string(id) + "=zk" + std::to_string(id) + ":2888:3888\n";
+      machine.other_voters[static_cast<node_id>(id)] = others[id - 2];
+    }
+    use_ensemble(lines);
+    return !plan().obstacles.empty();
+  };
+  CHECK_FALSE(is_refused_with({zookeeper, zookeeper}));
+  CHECK_FALSE(is_refused_with({node, zookeeper}));
+  CHECK_FALSE(is_refused_with({node, zookeeper, zookeeper}));
+  CHECK_FALSE(is_refused_with({zookeeper, zookeeper, zookeeper, down}));
+  CHECK_FALSE(is_refused_with({node, down}));
+  CHECK_FALSE(is_refused_with({down, down}));
+  CHECK(is_refused_with({node, zookeeper, zookeeper, down}));
+  CHECK(is_refused_with({zookeeper, down}));
+  CHECK(says("server 3 at zk3 is down"));
+  request.allows_downtime = true;
+  CHECK(plan().obstacles.empty());
+  CHECK(says("server 3 at zk3 is down"));
+  CHECK(migration_line_text(input()).ends_with("--allow-downtime --swap-services --yes"));
+}
+
 }  // namespace
 }  // namespace troupe::migration

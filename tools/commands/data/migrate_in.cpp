@@ -121,8 +121,10 @@ migration::machine_facts with_state_of_data(migration::machine_facts machine, co
   machine.data = files.survey_zookeeper();
   if (migration::is_migrated(machine.data) || machine.node_runs) return machine;
   auto& server = machine.zookeeper;
-  if (server.process != 0)
+  if (server.process != 0) {
     server.seen.value().anonymous = try_client_of({request, machine, migration::local_lookups(machine)});
+    machine.other_voters = migration::probe_other_voters(server);
+  }
   // A script may stop ZooKeeper and go on although this run has failed, so the record is written before any refusal.
   record_server(machine, false);
   machine.data = files.survey();
@@ -398,6 +400,8 @@ run_command add_migrate_in(CLI::App& migrate) {
   command->add_flag("--no-service", o->leaves_service, "leaves the packaged service alone; you start the node yourself")
       ->excludes(swaps);
   command->add_flag("--accept-gaps", request.accepts_gaps, "imports although transactions may be missing");
+  command->add_flag("--allow-downtime", request.allows_downtime,
+                    "goes on although another server is down, and this step leaves no quorum");
   command->add_flag("--cancel", o->cancels, "lets ZooKeeper start again, unless this node may have served")
       ->excludes(swaps);
   command

@@ -6,6 +6,7 @@
 
 #include "base/clock.hpp"
 #include "base/text.hpp"
+#include "client/zkclient/four_letter_words.hpp"
 #include "server/check/own_ports.hpp"
 #include "server/node/container.hpp"
 #include "tools/migration/machine/records.hpp"
@@ -15,6 +16,8 @@
 namespace troupe::migration {
 
 namespace {
+
+constexpr int probe_timeout_ms = 2000;
 
 std::filesystem::path folder_of_process(pid_t id) { return "/proc/" + std::to_string(id); }
 
@@ -143,6 +146,23 @@ void inspect_server(zookeeper_server& server, bool has_service) {
     take_record(server, has_service);
   }
   server.unit = as_installed_now(server.unit);
+}
+
+std::map<node_id, voter_state> probe_other_voters(const zookeeper_server& server) {
+  const auto config = load_zoo_cfg_ensemble(server.zoo_cfg).loaded.config;
+  std::map<node_id, voter_state> states;
+  for (const auto& one : config.members) {
+    if (one.observer || one.id == config.id) continue;
+    states[one.id] = runs_zookeeper(one)                                            ? voter_state::zookeeper
+                     : zkclient::accepts_connections(one.address, probe_timeout_ms) ? voter_state::node
+                                                                                    : voter_state::down;
+  }
+  return states;
+}
+
+bool runs_zookeeper(const member_config& member) {
+  return member.election_port != 0 &&
+         zkclient::accepts_connections({member.address.host, member.election_port}, probe_timeout_ms);
 }
 
 void await_server_exit(const zookeeper_server& server) {

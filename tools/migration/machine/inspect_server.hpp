@@ -12,4 +12,9 @@ void inspect_server(zookeeper_server&, bool has_service);
 /// Returns when the server's process has ended. Throws std::runtime_error after a minute.
 void await_server_exit(const zookeeper_server&);
 
+/// A node never listens at a member's election port, so a listener there is ZooKeeper.
+bool runs_zookeeper(const member_config&);
+
+std::map<node_id, voter_state> probe_other_voters(const zookeeper_server&);
+
 }  // namespace troupe::migration

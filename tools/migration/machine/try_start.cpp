@@ -7,13 +7,13 @@
 #include <cstdlib>
 #include <system_error>
 
-#include "client/zkclient/four_letter_words.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/new_file.hpp"
 #include "server/check/own_certificate.hpp"
 #include "server/check/own_files.hpp"
 #include "server/config/open_doors.hpp"
 #include "server/config/service_paths.hpp"
+#include "tools/migration/machine/inspect_server.hpp"
 
 namespace troupe::migration {
 
@@ -68,11 +68,9 @@ configuration_result load_planned_node(const migration_plan& plan, const file_lo
   return loaded;
 }
 
-/// A node never listens at a member's election port, so a listener there is ZooKeeper.
-bool runs_zookeeper(const node_config& config, node_id id) {
+bool is_zookeeper_peer(const node_config& config, node_id id) {
   const auto member = std::ranges::find(config.members, id, &member_config::id);
-  return member != config.members.end() && member->election_port != 0 &&
-         zkclient::accepts_connections({member->address.host, member->election_port}, 2000);
+  return member != config.members.end() && runs_zookeeper(*member);
 }
 
 }  // namespace
@@ -94,7 +92,7 @@ actors::check_result try_start(const migration_plan& plan, const plan_input& in)
                                        .asks_peers = zookeeper != 0,
                                        .checks_repository = zookeeper != 0 && !plan.config.backup.in_s3()});
   // ZooKeeper's leader listens at the peer port too, but its refusal says nothing about the node that will replace it.
-  std::erase_if(result.refusals, [&](const auto& refusal) { return runs_zookeeper(plan.config, refusal.peer); });
+  std::erase_if(result.refusals, [&](const auto& refusal) { return is_zookeeper_peer(plan.config, refusal.peer); });
   return result;
 }
 

@@ -34,6 +34,7 @@ struct way_in_request {
   bool swaps_services = false;
   bool accepts_gaps = false;
   bool is_dry_run = false;
+  bool allows_downtime = false;
 };
 
 /// The facts that only ZooKeeper's running process shows for certain. Each run that finds the process stores them as the server's record.
@@ -90,6 +91,9 @@ struct packaged_service {
   std::optional<migration_record> record{};
 };
 
+/// What listens on the machine of another voter.
+enum class voter_state { down, zookeeper, node };
+
 struct machine_facts {
   zookeeper_server zookeeper{};
   std::optional<packaged_service> service{};  ///< nothing: the operator starts the node
@@ -98,7 +102,8 @@ struct machine_facts {
   bool is_zoo_cfg_gone = false;         ///< ZooKeeper was removed from this migrated machine
   std::filesystem::path present_dir{};  ///< the data directory that the node has, or gets without --set=data-dir
   bool node_runs = false;
-  machine_state data{};  ///< the node's zxid and epochs are read only before an import
+  machine_state data{};                           ///< the node's zxid and epochs are read only before an import
+  std::map<node_id, voter_state> other_voters{};  ///< empty unless ZooKeeper runs on this machine
 };
 
 struct path_facts {

@@ -171,6 +171,30 @@ void plan_access(const plan_input& in, migration_plan& plan) {
   plan.warnings.push_back(text);
 }
 
+/// A ZooKeeper server and a node never form a quorum together. With all voters up, the next machine ends any pause. Otherwise the
+/// service would stay down for longer than the operator expects.
+void plan_quorum(const plan_input& in, migration_plan& plan) {
+  std::map<voter_state, std::vector<node_id>> voters;
+  for (const auto& [id, state] : in.machine.other_voters) voters[state].push_back(id);
+  const auto members = plan.config.membership();
+  const auto is_quorum_with_self = [&](std::vector<node_id> ids) {
+    ids.push_back(plan.config.id);
+    return members.quorum(ids);
+  };
+  const auto& down = voters[voter_state::down];
+  if (down.empty() || !is_quorum_with_self(voters[voter_state::zookeeper])) return;
+  if (members.quorum(voters[voter_state::zookeeper]) || is_quorum_with_self(voters[voter_state::node])) return;
+  const auto name = [&](node_id id) { return std::to_string(id) + " at " + members.find(id)->address.host; };
+  const auto text =
+      (down.size() == 1 ? "server " + name(down.front()) + " is" : "the servers " + joined(down, ", ", name) + " are") +
+      " down, so this step would stop ZooKeeper's quorum, and nothing would serve until a majority of "
+      "the voters has migrated";
+  if (in.request.allows_downtime)
+    plan.warnings.push_back(text);
+  else
+    plan.obstacles.push_back(text + ". Start all voters first, or accept the outage with --allow-downtime");
+}
+
 void plan_import(const plan_input& in, migration_plan& plan) {
   const auto& machine = in.machine;
   // This guard comes first, because during the way back a running node has the right data and must not be stopped.
@@ -187,6 +211,7 @@ void plan_import(const plan_input& in, migration_plan& plan) {
   else
     plan_own_node(in, plan);
   plan_access(in, plan);
+  plan_quorum(in, plan);
   plan.steps.insert(plan.steps.begin() + after_stops,
                     {"Import these files into " + plan.placement.data_dir.string() + ".",
                      "Rename " + (machine.zookeeper.directories.front() / "version-2").string() +

@@ -14,6 +14,7 @@ std::string command_with_options(const way_in_request& request) {
   for (const auto& setting : request.settings) line += " --set=" + status::shell_word(setting);
   for (const auto& definition : request.definitions) line += " -D" + status::shell_word(definition);
   if (request.has_all_properties) line += " --no-other-properties";
+  if (request.allows_downtime) line += " --allow-downtime";
   return request.accepts_gaps ? line + " --accept-gaps" : line;
 }
 
