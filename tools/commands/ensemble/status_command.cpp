@@ -20,6 +20,7 @@
 #include "cluster/status/findings.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/ensemble_nodes.hpp"
+#include "tools/commands/ensemble/deployed_ensemble.hpp"
 #include "tools/commands/ensemble/status_text.hpp"
 #include "tools/operations/status/lifecycle.hpp"
 
@@ -29,6 +30,7 @@ namespace {
 
 struct status_options {
   ensemble_options ensemble;
+  std::filesystem::path directory_of_init;  ///< empty unless --dir has named one
   bool json = false;
   bool watch = false;
   bool strict = false;
@@ -40,7 +42,8 @@ struct status_options {
 constexpr auto watch_interval = std::chrono::seconds(2);
 
 std::string status_output(const surveyed_ensemble& surveyed, const status_options& options) {
-  return options.json ? admin::status_json(surveyed.now) + "\n" : status_text(surveyed);
+  if (options.json) return admin::status_json(surveyed.now) + "\n";
+  return status_text(surveyed, deployment_note(surveyed.now, options.directory_of_init));
 }
 
 /// Has every key of admin::status_json, so that a script needs no special case.
@@ -156,6 +159,7 @@ run_command add_status(CLI::App& app) {
                          "Prints the state of every node, what is wrong, and the commands that fix it; exit\n"
                          "code 1 unless a quorum serves. Without options it asks the node of this machine.");
   options->ensemble.add_to(*command);
+  command->get_option("--dir")->description("the ensemble in this directory of `troupe init` or `troupe up`");
   auto* json = command->add_flag("--json", options->json, "prints one line of JSON");
   auto* watch = command->add_flag("--watch", options->watch, "prints the status again every 2 seconds");
   auto* strict =
@@ -180,6 +184,7 @@ run_command add_status(CLI::App& app) {
                  "with --safe-to-stop: does not check whether the node could come back")
       ->needs("--safe-to-stop");
   return [options] {
+    options->directory_of_init = use_directory_of_init(options->ensemble);
     if (options->node_to_stop) return check_safe_to_stop(*options, *options->node_to_stop);
     return options->watch ? watch_status(*options) : print_status(*options);
   };

@@ -140,7 +140,7 @@ std::string backups_text(const backup::status& state, std::int64_t now_ms) {
 
 }  // namespace
 
-std::string status_text(const surveyed_ensemble& surveyed) {
+std::string status_text(const surveyed_ensemble& surveyed, const std::string& after_findings) {
   const auto& view = surveyed.now.view;
   auto text =
       fmt::format(role_row_format, "node", "client address", "pid", "role", "epoch", "zxid", "sessions", "level");
@@ -155,7 +155,8 @@ std::string status_text(const surveyed_ensemble& surveyed) {
   text += extensions_text(view);
   text += standby_text(view);
   if (const auto* backups = view.backups()) text += backups_text(*backups, view.now_ms);
-  return text + findings_text(surveyed.now.findings, view.now_ms) + "\n" + status::verdict_line(surveyed.now) + "\n";
+  return text + findings_text(surveyed.now.findings, view.now_ms) + after_findings + "\n" +
+         status::verdict_line(surveyed.now) + "\n";
 }
 
 std::string findings_text(const std::vector<status::finding>& findings, std::int64_t now_ms) {

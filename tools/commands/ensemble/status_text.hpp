@@ -12,7 +12,7 @@ namespace troupe::tools {
 using operations::surveyed_ensemble;
 
 /// The tables, the state of the backups, and the findings.
-std::string status_text(const surveyed_ensemble&);
+std::string status_text(const surveyed_ensemble&, const std::string& after_findings);
 
 /// Each finding after an empty line.
 std::string findings_text(const std::vector<status::finding>&, std::int64_t now_ms);
