@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "base/net/tls/connected_clients.hpp"
 #include "base/unique_fd.hpp"
 #include "cluster/status/ensemble_status.hpp"
 
@@ -38,5 +39,8 @@ void request_local_restart_check(pid_t node);
 
 /// The same text as the answer to `diag`. Nothing if this user may not read it, or if the process is not a node that offers it.
 std::optional<std::string> read_local_status(pid_t node);
+
+/// The certificates of the node's clients. They are not a part of the status, which needs no login.
+std::optional<tls::clients_by_issuer> read_local_clients(pid_t node);
 
 }  // namespace troupe::actors

@@ -135,7 +135,7 @@ class WalkThrough(MachinesTest):
         self.check_the_lock()
         self.on("admin", "mv prod lost")
         self.follow("Rebuild a lost directory")
-        self.on("admin", "troupe init --dir=prod --rotate-ca=finish > /dev/null && troupe deploy --dir=prod --yes --restart")
+        self.on("admin", "troupe init --dir=prod --rotate-ca=finish > /dev/null && troupe deploy --dir=prod --yes --restart --allow-downtime")
         self.add_two_machines_at_once()
         self.check_the_lock()
         self.assertEqual(list(self.remaining), [], "the test does not follow these sections")

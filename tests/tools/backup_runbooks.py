@@ -61,7 +61,7 @@ class Runbooks(ScheduledBackups):
         self.follow("Size of the repository")
 
         elsewhere = {"A node is down", "A disk is full", "No quorum", "Restore the ensemble", "Restore into a directory",
-                     "In containers", "A backup as one file"}
+                     "In containers", "A backup as one file", "Encryption and key rotation"}
         self.assertEqual(set(self.blocks), elsewhere, "no test runs these blocks")
 
 

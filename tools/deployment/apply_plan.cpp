@@ -78,6 +78,18 @@ bool is_adoption(const machine_state& machine, const file_set& wanted) {
          std::ranges::all_of(wanted.files, is_kept);
 }
 
+bool has_other_history(const machine_state& machine, const file_set& wanted) {
+  return !knows_history(wanted.history, machine.installed.history);
+}
+
+/// The keys of the machine that the new key file lacks.
+std::vector<std::string> dropped_backup_keys(const machine_state& machine, const file_set& wanted) {
+  if (wanted.backup_keys.empty()) return {};
+  auto dropped = machine.installed.backup_keys;
+  std::erase_if(dropped, [&](const std::string& id) { return std::ranges::count(wanted.backup_keys, id) != 0; });
+  return dropped;
+}
+
 /// Why these files do not belong on this machine at all. No option overrides that. Empty if they belong there.
 std::string wrong_machine(const machine_state& machine, const file_set& wanted) {
   if (machine.uses_other_configuration)
@@ -93,12 +105,19 @@ std::string wrong_machine(const machine_state& machine, const file_set& wanted) 
   if (machine.origin == configured_by::package && machine.is_running)
     return "a standalone node runs here with the package's configuration. If no application uses it, run `sudo "
            "systemctl stop troupe` on this machine";
+  // Only the directory that has made the machine's last deployment can rotate a secret.
+  const bool knows_deployment = !machine.installed.history.empty() && !has_other_history(machine, wanted);
   for (const std::string name : {"peer-secret", "backup.key"}) {
-    if (!replaces(machine, wanted, name)) continue;
+    if (knows_deployment || !replaces(machine, wanted, name)) continue;
     return "/etc/troupe/" + name +
-           " is another secret, so this machine belongs to another ensemble. Use the --dir from which it was set up. "
-           "If you have replaced the secret on the nodes, copy it into the directory, and run `troupe init`";
+           " is another secret, and the directory does not know this machine's last deployment. So the machine belongs "
+           "to another ensemble, or this copy of the directory is outdated. Use the --dir of that deployment";
   }
+  const auto dropped = dropped_backup_keys(machine, wanted);
+  if (!dropped.empty() && dropped.front() == machine.installed.backup_keys.front())
+    return "the new key file lacks the key " + dropped.front() +
+           ", which encrypts the backups now, so they would be unreadable. Copy the lines of this machine's key file "
+           "below the new key";
   const auto id = value_or_empty(machine.installed.settings, "id").value;
   const auto new_id = value_or_empty(wanted.settings, "id").value;
   if (machine.origin != configured_by::init || id.empty() || new_id.empty() || id == new_id) return {};
@@ -106,10 +125,6 @@ std::string wrong_machine(const machine_state& machine, const file_set& wanted) 
          ". If the file `members` lists the machine under two names, delete the second line, and add that name to the "
          "first line. To reuse the machine as a new node, purge the package, which deletes its data; then delete "
          "/etc/troupe, and install the package again";
-}
-
-bool has_other_history(const machine_state& machine, const file_set& wanted) {
-  return !knows_history(wanted.history, machine.installed.history);
 }
 
 /// What the new files would undo, although their directory does not know of it.
@@ -120,6 +135,10 @@ std::vector<std::string> unknown_changes(const machine_state& machine, const fil
         "this machine has a deployment from another copy of the directory, which these files would undo. "
         "Bring this copy up to date with " +
         update_command("DIR"));
+  if (const auto dropped = dropped_backup_keys(machine, wanted); !dropped.empty())
+    found.push_back("the new key file lacks the former keys " + joined(dropped, ", ") +
+                    ", so their backups would be unreadable. If `troupe backup list` no longer shows them, add "
+                    "--overwrite");
   // `bootstrap-acls` lock only an empty tree.
   if (machine.origin == configured_by::package && machine.has_standalone_data)
     found.emplace_back(
@@ -147,6 +166,7 @@ apply_plan plan_apply(const machine_state& machine, const file_set& wanted, cons
     plan.changed_files.push_back(name);
     describe_change(name, machine, wanted, plan);
   }
+  if (replaces(machine, wanted, "peer-secret")) plan.restart_keys.insert("peer-secret");
   if (!machine.is_running) plan.restart_keys.clear();
   if (const auto why = wrong_machine(machine, wanted); !why.empty()) {
     plan.refusals.push_back(why);

@@ -34,6 +34,7 @@ struct file_set {
   std::set<std::string> cas{};                ///< the subjects in ca.pem
   std::string certificate{};                  ///< the names and the expiry date in node.pem
   std::vector<std::string> history{};         ///< the states of the directory of `troupe init`, the oldest first
+  std::vector<std::string> backup_keys{};     ///< their ids; the first key encrypts
 };
 
 /// Who has written the node.conf of a machine.

@@ -5,6 +5,8 @@
 #include <optional>
 #include <tuple>
 
+#include "base/text.hpp"
+
 namespace troupe::tools::deployment {
 
 namespace {
@@ -25,7 +27,9 @@ class deploy_planner {
   deploy_plan plan() {
     for (const auto& one : machines_) add_errors(one);
     if (!plan_.errors.empty()) return plan_;
-    const auto order = ordered_machines();
+    add_locked_out_clients();
+    auto order = ordered_machines();
+    std::erase_if(order, [&](std::size_t index) { return waits_for_last_round(machines_[index]); });
     // A node that has the list disconnects each peer whose certificate the list names.
     for (const auto index : order) {
       const auto& one = machines_[index];
@@ -54,6 +58,24 @@ class deploy_planner {
 
   bool joins(const checked_machine& one) const { return serving_ && member_address(one).empty(); }
 
+  /// A new machine lacks the former secret, so it can start only when the others accept the new one.
+  bool waits_for_last_round(const checked_machine& one) const {
+    return request_.is_transition && one.report.is_new && !one.report.is_running;
+  }
+
+  void add_locked_out_clients() {
+    std::map<std::string, std::uint64_t> clients;
+    for (const auto& one : machines_)
+      for (const auto& [identity, connections] : one.report.locked_out_clients) clients[identity] += connections;
+    const auto text = [](const auto& client) {
+      const auto& [identity, connections] = client;
+      return identity + " (" + std::to_string(connections) + (connections == 1 ? " connection)" : " connections)");
+    };
+    if (clients.empty()) return;
+    plan_.risks.push_back("These steps drop a CA, which locks out these connected clients: " +
+                          joined(clients, "; ", text) + ". Give them new certificates, and let them reconnect.");
+  }
+
   /// The new list refuses such a peer only until the first steps have replaced its certificate.
   bool gets_certificate_first(const std::string& peer) const {
     return std::ranges::any_of(machines_, [&](const checked_machine& one) {
@@ -65,10 +87,13 @@ class deploy_planner {
     const auto add = [&](const std::string& error) { plan_.errors.push_back(one.host + ": " + error); };
     for (const auto& error : one.report.errors) add(error);
     for (const auto& [peer, refusal] : one.report.peer_refusals) {
-      if (!asks_peers_ || gets_certificate_first(peer)) continue;
-      add(refusal +
-          ". This happens if a step of a CA rotation was not deployed, or if the certificate of a skipped node is "
-          "revoked. To deploy anyway, add --no-peers");
+      if (!asks_peers_ || gets_certificate_first(peer) || waits_for_last_round(one)) continue;
+      const auto& steps = one.report.manual_steps;
+      add(refusal + ". " +
+          (steps.empty() ? "This happens if a step of a CA rotation was not deployed, or if a skipped node is revoked "
+                           "or lacks a change of the peer connections"
+                         : steps) +
+          ". To deploy anyway, add --no-peers");
     }
     const auto address = member_address(one);
     if (one.report.is_new && !address.empty() && address != one.peer_address)
@@ -95,7 +120,7 @@ class deploy_planner {
     deploy_step step{step_kind::reload, index, asks_peers_, !serving_, serving_ && !joins(one)};
     if (!report.is_running)
       step.kind = step_kind::start;
-    else if (request_.restarts_all || !report.restart_keys.empty())
+    else if ((request_.restarts_all && !request_.is_transition) || !report.restart_keys.empty())
       step.kind = step_kind::restart;
     if (step.kind == step_kind::restart && serving_) {
       // The quorum may also depend on a node that lags.
@@ -114,7 +139,8 @@ class deploy_planner {
       plan_.steps.push_back({step_kind::await_sync, index});
       has_repaired_member_ = true;
     }
-    if (joins(one)) plan_.steps.push_back({.kind = step_kind::add_member, .machine = index, .through = *serving_});
+    if (joins(one) && !request_.is_transition)
+      plan_.steps.push_back({.kind = step_kind::add_member, .machine = index, .through = *serving_});
   }
 
   const std::vector<checked_machine>& machines_;
@@ -127,6 +153,14 @@ class deploy_planner {
 };
 
 }  // namespace
+
+bool needs_transition(const std::vector<checked_machine>& machines) {
+  const auto any = [&](const auto& holds) { return std::ranges::any_of(machines, holds, &checked_machine::report); };
+  const auto is_refused = [](const machine_report& report) { return !report.peer_refusals.empty(); };
+  // Without a quorum there is no service to protect.
+  return any(&machine_report::has_quorum) && any(&machine_report::has_transition) &&
+         (any(is_refused) || any(&machine_report::lacks_backup_key));
+}
 
 deploy_plan plan_deploy(const std::vector<checked_machine>& machines, const deploy_request& request) {
   return deploy_planner(machines, request).plan();

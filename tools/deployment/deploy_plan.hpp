@@ -21,6 +21,7 @@ struct checked_machine {
 struct deploy_request {
   bool restarts_all = false;
   bool skips_peers = false;
+  bool is_transition = false;  ///< the first of two rounds; see transition.hpp
 };
 
 enum class step_kind { install_certificate, reload, restart, start, add_member, await_sync };
@@ -40,6 +41,10 @@ struct deploy_plan {
   std::vector<deploy_step> steps{};
   bool knows_members = false;  ///< false if no quorum serves, so that new machines could not be added
 };
+
+/// Whether the machines need a transition before they can get the files that they have checked. The answers of the running peers
+/// decide that, so an interrupted run needs no record of its round.
+bool needs_transition(const std::vector<checked_machine>&);
 
 deploy_plan plan_deploy(const std::vector<checked_machine>&, const deploy_request&);
 

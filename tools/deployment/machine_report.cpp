@@ -7,7 +7,8 @@ namespace troupe::tools::deployment {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(machine_report, differences, errors, peer_refusals, warnings,
                                                 restart_keys, has_work, is_new, is_running, certificate, has_quorum,
-                                                is_in_sync, is_leader, stop_obstacle, voters_in_sync, members)
+                                                is_in_sync, is_leader, stop_obstacle, voters_in_sync, members,
+                                                locked_out_clients, has_transition, lacks_backup_key, manual_steps)
 
 std::string report_json(const machine_report& report) {
   return nlohmann::json(report).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);

@@ -1,6 +1,7 @@
 #pragma once
 /// What `troupe apply` has found on one machine.
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,6 +20,13 @@ struct machine_report {
   bool is_new = false;    ///< no files of `troupe init` are installed yet
   bool is_running = false;
   std::string certificate{};  ///< the installed one in PEM, without its key
+  /// The connections whose certificate is of a CA that the new files drop, by identity.
+  std::map<std::string, std::uint64_t> locked_out_clients{};
+
+  // See transition.hpp.
+  bool has_transition = false;  ///< --transition would install other files
+  bool lacks_backup_key = false;
+  std::string manual_steps{};
 
   // The ensemble as the running node sees it.
   bool has_quorum = false;

@@ -14,6 +14,7 @@
 
 #include "base/net/io/descriptor_limits.hpp"
 #include "base/net/io/second_timer.hpp"
+#include "base/net/tls/connected_clients.hpp"
 #include "base/net/tls/distinguished_name.hpp"
 #include "base/net/tls/trust.hpp"
 
@@ -132,6 +133,7 @@ void tls_port::on_shaken(shaken& s) {
 
 void tls_port::serve(shaken& s, const io::peer_name& peer) {
   record_use_of_ca(*s.secured->ssl());
+  count_client(*s.secured->ssl());
   const auto* shown = SSL_get0_peer_certificate(s.secured->ssl());
   auto identity = shown != nullptr ? identity_of(*shown) : std::string();
   if (shown != nullptr && identity.empty() && may_log()) {

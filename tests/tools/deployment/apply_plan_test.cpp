@@ -56,6 +56,19 @@ TEST_CASE_FIXTURE(deployed_machine, "a restart stays pending when the files are 
   CHECK(plan().restart_keys == machine.pending_keys);
 }
 
+TEST_CASE_FIXTURE(deployed_machine, "the directory of the last deployment can rotate both secrets") {
+  machine.installed.files["backup.key"] = (*machine.record)["backup.key"] = "1";
+  machine.installed.backup_keys = {"old", "oldest"};
+  wanted.files["backup.key"] = wanted.files["peer-secret"] = "2";
+  wanted.backup_keys = {"new", "old", "oldest"};
+  wanted.history.emplace_back("c");
+  CHECK(plan().refusals.empty());
+  CHECK(plan().restart_keys == std::set<std::string>{"peer-secret"});
+  wanted.backup_keys.pop_back();
+  CHECK(is_refused("lacks the former keys oldest"));
+  CHECK(plan({.overwrites = true}).refusals.empty());
+}
+
 TEST_CASE_FIXTURE(deployed_machine, "the differences show no secret") {
   set("memory", "2GiB");
   set("password", "new word");
@@ -110,7 +123,18 @@ TEST_CASE_FIXTURE(deployed_machine, "no consent puts files on the wrong machine"
   }
   SUBCASE("another secret") {
     wanted.files["peer-secret"] = "2";
+    wanted.history = {"x", "y", "z"};
     reason = "another ensemble";
+  }
+  SUBCASE("another secret on a machine without a history") {
+    wanted.files["peer-secret"] = "2";
+    machine.installed.history.clear();
+    reason = "another ensemble";
+  }
+  SUBCASE("a key file without the key of the newest backups") {
+    machine.installed.backup_keys = {"old"};
+    wanted.backup_keys = {"new"};
+    reason = "lacks the key old";
   }
   SUBCASE("a migrated node") {
     machine.origin = configured_by::other;

@@ -146,5 +146,40 @@ TEST_CASE("a report is found among other output, and may lack fields") {
   CHECK_FALSE(parse_report("{}\n"));
 }
 
+TEST_CASE_FIXTURE(serving_ensemble, "a transition comes first as long as a running peer would refuse the new files") {
+  for (auto& one : machines) one.report.has_transition = true;
+  CHECK_FALSE(needs_transition(machines));
+  machines[1].report.peer_refusals["1"] = "another secret";
+  CHECK(needs_transition(machines));
+  SUBCASE("but not without a quorum") {
+    for (auto& one : machines) one.report.has_quorum = false;
+  }
+  SUBCASE("but not if no transition helps, and then the refusal names the steps") {
+    for (auto& one : machines) one.report.has_transition = false;
+    machines[1].report.manual_steps = "First this";
+    CHECK(plan().errors ==
+          std::vector<std::string>{"zoo2: another secret. First this. To deploy anyway, add --no-peers"});
+  }
+  CHECK_FALSE(needs_transition(machines));
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "a transition comes first as long as a machine lacks the new backup key") {
+  machines[2].report.has_transition = true;
+  machines[2].report.lacks_backup_key = true;
+  CHECK(needs_transition(machines));
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "new machines and requested restarts wait for the second round") {
+  add(4).report.peer_refusals["1"] = "another secret";
+  request = {.restarts_all = true, .is_transition = true};
+  CHECK(steps() == "reload 2, reload 3, reload 1");
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "dropping the CA of connected clients is a risk that names them") {
+  machines[0].report.locked_out_clients = {{"CN=app", 1}, {"CN=billing", 1}};
+  machines[2].report.locked_out_clients = {{"CN=app", 2}};
+  CHECK(joined(plan().risks, "").find("CN=app (3 connections); CN=billing (1 connection)") != std::string::npos);
+}
+
 }  // namespace
 }  // namespace troupe::tools::deployment

@@ -21,8 +21,10 @@
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/locked_out_clients.hpp"
 #include "tools/commands/setup/machine_files.hpp"
 #include "tools/commands/setup/machine_service.hpp"
+#include "tools/commands/setup/transition_files.hpp"
 
 namespace troupe::tools::setup {
 
@@ -38,6 +40,7 @@ struct apply_options {
   bool prints_json = false;
   bool skips_peers = false;
   bool is_only_certificate = false;
+  bool is_transition = false;
   std::string restart = "never";
   bool is_forced = false;
   bool waits = false;
@@ -161,6 +164,8 @@ class apply_run {
     const auto installed = certificates_of(content_if_present(service_folder / deployment::certificate_file));
     if (!installed.empty()) report_.certificate = installed.front().pem;
     if (report_.is_running && !report_.is_new && report_.errors.empty()) describe_ensemble(id_, report_);
+    if (report_.is_running) describe_locked_out_clients(staged_.path(), report_);
+    if (!report_.is_new) describe_transition(staged_.path(), report_);
     std::cout << deployment::report_json(report_) << std::endl;
     return std::cout && report_.errors.empty() && report_.peer_refusals.empty() ? 0 : 2;
   }
@@ -221,7 +226,10 @@ int apply_command(const apply_options& options) {
   const directory_lock lock(apply_run_folder);
   const scratch_folder unpacked(apply_run_folder / "files");
   if (is_archive) output_of_program({"tar", "-xpmf", "-", "-C", unpacked.path().string()}, std::nullopt);
-  return apply_run(options, is_archive ? unpacked.path() : options.source, *user).run();
+  const auto source = is_archive ? unpacked.path() : options.source;
+  const scratch_folder transition(apply_run_folder / "transition");
+  if (options.is_transition) write_transition(source, transition.path());
+  return apply_run(options, options.is_transition ? transition.path() : source, *user).run();
 }
 
 }  // namespace
@@ -245,6 +253,9 @@ run_command add_apply(CLI::App& app) {
                     "also replaces edits by hand, and a deployment from another copy of the directory");
   command->add_flag("--no-peers", options->skips_peers, "does not ask the peers whether they accept the new files");
   command->add_flag("--only-certificate", options->is_only_certificate, "installs only node.pem");
+  command->add_flag("--transition", options->is_transition,
+                    "the first of two rounds: the node also works with peers that still lack the new\n"
+                    "peer secret, TLS or backup key");
   command
       ->add_option("--restart", options->restart,
                    "restarts a running node once it is safe to stop: never (default), if-needed or always")

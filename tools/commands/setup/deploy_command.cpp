@@ -61,10 +61,14 @@ class deploy_run {
   }
 
   int run() {
-    const auto plan = check_machines();
+    auto plan = check_machines();
     for (const auto& line : update_.renewals) std::cout << "New certificate: " << printable(line) << "\n";
     for (const auto& line : update_.warnings) std::cout << "Warning: " << printable(line) << "\n";
     for (const auto& one : machines_) print_findings(one);
+    if (deployment::needs_transition(machines_)) {
+      request_.is_transition = true;
+      plan = check_machines();
+    }
     const bool has_list = std::filesystem::exists(options_.directory / revocation_file);
     for (const auto& host : options_.skipped)
       std::cout << printable(host) << ": skipped"
@@ -73,13 +77,16 @@ class deploy_run {
       std::cout << std::flush;
       throw usage_error(joined(plan.errors, "\n") + "\nnothing was changed");
     }
-    if (plan.steps.empty() && !ends_bootstrap_) {
+    if (plan.steps.empty() && !ends_bootstrap_ && !request_.is_transition) {
       if (!options_.consent.is_dry_run) write_update(options_.directory, update_);
       std::cout << "Nothing to do: the nodes have these files, and are in sync.\n";
       return 0;
     }
     std::cout << "\nSteps:\n";
+    if (request_.is_transition) std::cout << "Round 1 of 2, in which each node still works with unchanged nodes:\n";
     for (const auto& step : plan.steps) std::cout << "  " << step_text(step) << "\n";
+    if (request_.is_transition)
+      std::cout << "Round 2 of 2:\n  all machines: install the final files, and restart or reload\n";
     if (ends_bootstrap_)
       std::cout << "  all machines: turn auto-bootstrap off once the ensemble serves, unless " << settings_file
                 << " sets it\n";
@@ -90,6 +97,7 @@ class deploy_run {
     // The directory must know these files before any machine has them.
     write_update(options_.directory, update_);
     for (const auto& step : plan.steps) take_step(step);
+    if (request_.is_transition) take_second_round(options_.allows_downtime || !plan.risks.empty());
     // Only an ensemble that serves can tell which machines are not its members yet.
     const bool was_new = std::ranges::all_of(machines_, [](const auto& one) { return one.report.is_new; });
     if (!plan.knows_members && !was_new) require_all_members();
@@ -102,6 +110,17 @@ class deploy_run {
   void pack_files() {
     archives_.clear();
     for (const auto& one : machines_) archives_.push_back(node_archive(options_.directory, update_.nodes.at(one.host)));
+  }
+
+  /// The first round has moved the leadership, and a node may have failed meanwhile. So the second round has its own plan.
+  void take_second_round(bool accepts_risks) {
+    const std::string outcome = "stopped after the first round. Correct the cause, and run this command again";
+    std::cout << "Round 2 of 2:" << std::endl;
+    request_.is_transition = false;
+    const auto plan = check_machines(outcome);
+    const auto& obstacles = plan.errors.empty() && !accepts_risks ? plan.risks : plan.errors;
+    if (!obstacles.empty()) throw std::runtime_error(joined(obstacles, "\n") + "\n" + outcome);
+    for (const auto& step : plan.steps) take_step(step);
   }
 
   /// The earlier steps have waited until the nodes are in sync, so the ensemble serves. The key needs no restart.
@@ -126,7 +145,8 @@ class deploy_run {
   }
 
   std::string apply_options() const {
-    return " --timeout=" + std::to_string(options_.timeout_s) + (options_.overwrites ? " --overwrite" : "");
+    return " --timeout=" + std::to_string(options_.timeout_s) + (options_.overwrites ? " --overwrite" : "") +
+           (request_.is_transition ? " --transition" : "");
   }
 
   /// The remote command limits its own waits, and explains them better. So this limit applies only if that command hangs.
@@ -143,7 +163,7 @@ class deploy_run {
                   deployment::update_command(status::shell_word(options_.directory.string())));
   }
 
-  deployment::deploy_plan check_machines() {
+  deployment::deploy_plan check_machines(const std::string& outcome_of_failure = "nothing was changed") {
     std::vector<std::string> failures;
     for (std::size_t index = 0; index < machines_.size(); ++index) {
       auto& one = machines_[index];
@@ -159,8 +179,8 @@ class deploy_run {
       failures.push_back(ssh_failure(one.host, result) +
                          (is_unreachable(result) ? ". To go on without it, add --skip=" + one.host : ""));
     }
-    if (!failures.empty()) throw std::runtime_error(joined(failures, "\n") + "\nnothing was changed");
-    return deployment::plan_deploy(machines_, options_.request);
+    if (!failures.empty()) throw std::runtime_error(joined(failures, "\n") + "\n" + outcome_of_failure);
+    return deployment::plan_deploy(machines_, request_);
   }
 
   void require_all_members() {
@@ -231,6 +251,7 @@ class deploy_run {
   }
 
   const deploy_options& options_;
+  deployment::deploy_request request_ = options_.request;  ///< of the present round
   directory_update update_;
   bool ends_bootstrap_;  ///< no deployment has seen the ensemble serve yet
   std::vector<deployment::checked_machine> machines_;
@@ -264,7 +285,8 @@ run_command add_deploy(CLI::App& app) {
   yes->excludes(dry_run);
   command
       ->add_flag("--allow-downtime", options->allows_downtime,
-                 "with --yes: also goes on if no quorum serves, or if a restart interrupts the service")
+                 "with --yes: also goes on if no quorum serves, if a restart interrupts the service,\n"
+                 "or if connected clients lose their CA")
       ->needs(yes);
   command->add_option("--skip", options->skipped, "leaves out this machine, such as a dead one; repeatable")
       ->type_name("HOST")

@@ -22,6 +22,7 @@
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
 #include "tools/commands/setup/init_plan.hpp"
+#include "tools/commands/setup/transition_files.hpp"
 
 namespace troupe::tools::setup {
 
@@ -109,6 +110,7 @@ deployment::file_set read_file_set(const std::filesystem::path& folder, const st
   found.certificate =
       own.empty() ? "no certificate" : own.front().names + " until " + utc_text(own.front().expiry_ms).substr(0, 10);
   found.history = read_history(folder);
+  found.backup_keys = backup_key_ids(folder);
   return found;
 }
 
