@@ -82,8 +82,8 @@ class Directory(MachinesTest):
                 self.machines.wait_for_output(1, "pgrep -af '^troupe apply'", "--restart")
             finally:
                 os.killpg(deploy.pid, signal.SIGINT)
-        self.machines.wait_for_output(1, "pgrep -f '^troupe apply' || ls -A /dev/shm", r"\A\Z")
         self.sh(3, "systemctl start troupe")
+        self.machines.wait_for_output(1, "pgrep -f '^troupe apply' || ls -A /dev/shm", r"\A\Z")
         self.machines.wait_for_output(1, "troupe status", "3 of 3 voters in sync")
         self.assertEqual(self.machines.unit_property(1, "troupe", "MainPID"), pid)
 

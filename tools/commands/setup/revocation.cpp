@@ -249,7 +249,8 @@ revocation_result revoke(const fs::path& directory, const std::vector<std::strin
       names.insert(common_name(argument));
     } else {
       throw usage_error("certs: this directory has no certificate for '" + argument +
-                        "'; check the name, or give the path of a file with the certificate");
+                        "'; check the name, or give the path of a file with the certificate. If another copy of the "
+                        "directory has issued and deployed it, first run `troupe init --adopt` in this copy");
     }
   }
   constexpr std::size_t id_digits = 16;
