@@ -16,6 +16,7 @@
 #include "base/did_you_mean.hpp"
 #include "base/text.hpp"
 #include "base/thread_limit.hpp"
+#include "server/check/service_check.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/hidden_passwords.hpp"
 #include "tools/commands/common/host_tls_settings.hpp"
@@ -179,10 +180,11 @@ int parse_and_run(const std::vector<std::string>& given) {
   const auto subcommands = add_subcommands(app);
 
   const std::string first = given.empty() ? "" : given.front();
-  // These two options serve the build and the developer, so the help omits them.
+  // These options serve the build, the developer and other commands, so the help omits them.
   const auto value = first.substr(first.find('=') + 1);
   if (first.starts_with("--write-manual=")) return tools::write_manual(app, value);
   if (first.starts_with("--update-reference=")) return tools::update_reference(app, value);
+  if (first == troupe::actors::check_request_option) return troupe::actors::answer_check_request();
   auto words = resolve_subcommands(app, given);
   std::ranges::reverse(words);  // CLI11 takes the words from the end.
   defer_environment_variables(app);

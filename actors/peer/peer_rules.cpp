@@ -147,7 +147,9 @@ handshake_step::frame peer_rules::answer_check(handshake& state, const shared_by
   // As in a real handshake, a caller that does not know the name of the ensemble learns nothing about it.
   if (!said.error.empty() && !said.refusal_is_answered() && !said.we_too_old)
     return {kind::check, make_refusal("the ensemble's name or the ids differ; compare `ensemble`, `id` and `members`")};
-  auto error = identity_objection(state, now_ms);
+  // A node without data takes the restore id from our Hello and dials again, so only its credentials can be wrong.
+  const bool may_join = said.another_mark && said.mark.empty() && said.ensemble_id == 0 && said.error == said.mismatch;
+  auto error = may_join ? credentials_objection(state, now_ms) : identity_objection(state, now_ms);
   if (error.empty() && is_retired_stranger(options_, said)) error = retired_stranger_text(said.from);
   return error.empty() ? acceptor_hello(state) : handshake_step::frame{kind::check, make_refusal(error)};
 }
@@ -198,6 +200,10 @@ std::string peer_rules::identity_objection(const handshake& state, std::int64_t 
   if (state.dialed != 0 && said.from != state.dialed)
     return fmt::format("expected node {}, but node {} answered: correct `members` on this node or `id` on that node",
                        state.dialed, said.from);
+  return credentials_objection(state, now_ms);
+}
+
+std::string peer_rules::credentials_objection(const handshake& state, std::int64_t now_ms) const {
   if (auto error = certificate_objection(state, now_ms); !error.empty()) return error;
   return secret_objection(state);
 }

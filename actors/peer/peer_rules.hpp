@@ -106,6 +106,7 @@ class peer_rules {
   // These return an empty text if they have no objection.
   std::string objection(handshake&, std::int64_t now_ms);
   std::string identity_objection(const handshake&, std::int64_t now_ms) const;
+  std::string credentials_objection(const handshake&, std::int64_t now_ms) const;
   std::string instance_objection(const handshake&, std::int64_t now_ms) const;
   std::string address_objection(handshake&, std::int64_t now_ms);
   std::string joining_objection(handshake&, std::int64_t now_ms);

@@ -24,7 +24,7 @@ status::restart_result check_running_node(const reload_source& source, std::vect
   // The backup actor watches the repository, and a node restarts without it.
   const auto result =
       check_restart([&] { return without_quoted_values(source.load()); },
-                    {.replaced_server = ::getpid(), .checks_repository = false, .stop = std::move(stop)});
+                    {.held = held_ports::of_process(::getpid()), .checks_repository = false, .stop = std::move(stop)});
   status::restart_result reported;
   if (!result.errors.empty()) reported.error = result.errors.front();
   for (const auto& [peer, reason] : result.refusals) reported.refusals.push_back({peer, reason});

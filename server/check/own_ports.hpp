@@ -15,6 +15,9 @@ namespace troupe::actors {
 /// The ports of a server that will have ended before the node starts.
 class held_ports {
  public:
+  held_ports() = default;
+  /// Takes the result of `known`.
+  explicit held_ports(const std::set<std::uint16_t>& ports) : ports_(ports), is_unknown_(ports.empty()) {}
   /// If this user cannot see the sockets of the process, every port counts as one of them.
   static held_ports of_process(pid_t);
 

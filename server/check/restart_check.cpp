@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "persistence/directory/pause.hpp"
+#include "server/check/hidden_paths.hpp"
 #include "server/check/own_certificate.hpp"
 #include "server/check/own_files.hpp"
 #include "server/check/own_ports.hpp"
@@ -35,12 +36,6 @@ pid_t process_of_running_node(const std::filesystem::path& data_dir) {
   return process;
 }
 
-/// The sandbox applies to the installed paths, because the service never reads the staged folder.
-node_config as_installed(node_config file, const check_options& options) {
-  if (options.staging) read_from_installed_folder(file, *options.staging);
-  return file;
-}
-
 /// The start opens these for writing. Other files may belong to root, such as a marker that an operator has created.
 std::vector<std::string> unwritable_data_files(const std::filesystem::path& data_dir) {
   for (const auto* name : {"lock", "identity", "log", "log/data.mdb", "log/lock.mdb", "log/journal", "log/high-water",
@@ -59,13 +54,9 @@ bool has_lost_member_list(const planned_start& planned) {
   return !planned.replaces_data && !planned.config.peer_address && planned.config.members.size() > 1;
 }
 
-void check_own_machine(node_config file, const check_options& options, const held_ports& held, bool is_running,
+void check_own_machine(const node_config& file, const check_options& options, const held_ports& held, bool is_running,
                        check_result& result) {
   auto& errors = result.errors;
-  std::error_code missing;
-  const auto audit_folder = file.audit_file.parent_path();
-  if (options.sandbox && is_created_by_systemd(audit_folder) && !std::filesystem::exists(audit_folder, missing))
-    file.audit_file.clear();
   // Only a node that does not run can find out which of its addresses is free.
   const auto starting = is_running ? with_known_addresses(file) : with_start_addresses(file);
   append(errors, unusable_ports(starting, held, 0));
@@ -100,7 +91,7 @@ void ask_peers(planned_start planned, const check_options& options, bool changes
     reaches_peer = reaches_peer || is_reachable;
     const auto id = peers[index].id;
     // The operator has locked that peer out, so this node has no fault. Only staged files that would do so are reported.
-    if (is_revoked && !options.staging) {
+    if (is_revoked && !options.reports_revoked_peers) {
       result.unchecked.push_back({id, reason});
       continue;
     }
@@ -122,24 +113,17 @@ void ask_peers(planned_start planned, const check_options& options, bool changes
 }  // namespace
 
 check_result check_restart(const std::function<configuration_result()>& load, const check_options& options) {
-  // Only root can see the sockets of another user's process.
-  auto held = options.replaced_server != 0 ? held_ports::of_process(options.replaced_server) : held_ports{};
-  std::optional<acting_as> acting;
-  if (options.user && options.user->id != ::geteuid()) acting.emplace(*options.user);
   check_result result;
   try {
     auto [file, errors] = load();
     if (!errors.empty()) return {.errors = std::move(errors)};
-    if (options.sandbox) result.errors = options.sandbox->closed_places(as_installed(file, options));
-    if (options.staging) read_from_staged_folder(file, *options.staging);
-    const bool is_running = persistence::is_used_by_node(file.data_dir);
-    if (is_running && options.replaced_server == 0)
-      held = held_ports::of_process(process_of_running_node(file.data_dir));
-    if (options.checks_repository) result.repository_errors = unusable_repository(file.backup, options.sandbox);
-    // If systemd blocks a path, further errors would only give misleading advice about file permissions.
+    result.errors = hidden_paths(file);
     if (!result.errors.empty()) return result;
-    const bool is_created = options.creates_data_dir || (options.sandbox && is_created_by_systemd(file.data_dir));
-    result.errors = unusable_data_directory(file.data_dir, is_created);
+    const bool is_running = persistence::is_used_by_node(file.data_dir);
+    auto held = options.held.value_or(held_ports());
+    if (is_running && !options.held) held = held_ports::of_process(process_of_running_node(file.data_dir));
+    if (options.checks_repository) result.repository_errors = unusable_repository(file.backup);
+    result.errors = unusable_data_directory(file.data_dir, options.creates_data_dir);
     if (result.errors.empty() && !options.creates_data_dir) result.errors = unwritable_data_files(file.data_dir);
     // A wrong id also gives the node a wrong address, so the owner of the directory is tested before the ports.
     auto planned = result.errors.empty() ? plan_restart(with_known_addresses(file), is_running) : planned_start{};
@@ -157,6 +141,11 @@ check_result check_restart(const std::function<configuration_result()>& load, co
     result.errors.emplace_back(e.what());
   }
   return result;
+}
+
+std::string check_timeout_text(int timeout_s) {
+  return "the restart check has not ended within " + std::to_string(timeout_s) +
+         " seconds; look for a file system of the node that does not answer, such as the mount of a dead NFS server";
 }
 
 }  // namespace troupe::actors

@@ -2,33 +2,25 @@
 /// The restart check: would this node start and rejoin with the files that are on its disk now? It runs the code of the real start,
 /// and changes nothing. It blocks while it reads files, resolves names and waits for peers.
 
-#include <sys/types.h>
-
 #include <functional>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
-#include "server/check/named_paths.hpp"
-#include "server/check/service_sandbox.hpp"
-#include "server/check/service_user.hpp"
+#include "server/check/own_ports.hpp"
 #include "server/config/configuration.hpp"
 
 namespace troupe::actors {
 
 struct check_options {
-  /// Root acts as this user during the check. That affects the whole process, so no other thread may use files meanwhile.
-  std::optional<service_user> user{};
-  /// The limits of the systemd service, for a check that does not run inside that service.
-  std::optional<service_sandbox> sandbox{};
-  /// A file that the configuration names in either folder is read from `staged` if it is there, and otherwise from `installed`.
-  std::optional<staged_files> staging{};
   /// The caller will create the data directory and give it to the user. So the user only has to reach its place.
   bool creates_data_dir = false;
-  /// The process whose ports will be free at the start, such as ZooKeeper. 0: the node that uses the data directory, if one runs.
-  pid_t replaced_server = 0;
+  /// The ports that will be free at the start, such as ZooKeeper's. Nothing: those of the node that uses the data directory, if one runs.
+  std::optional<held_ports> held{};
   bool asks_peers = true;
+  /// The files are not installed yet, so a peer that their revocation list names counts as a refusal.
+  bool reports_revoked_peers = false;
   bool checks_repository = true;
   /// Loading runs the code of the plug-ins in this process, for good. Without this option, they only have to be readable.
   bool loads_plugins = false;
@@ -58,7 +50,10 @@ struct check_result {
   bool passes() const { return errors.empty() && repository_errors.empty() && refusals.empty(); }
 };
 
-/// `load` reads the configuration; it is called as `options.user`. Throws std::system_error only if it cannot act as that user.
+/// `load` reads the configuration.
 check_result check_restart(const std::function<configuration_result()>& load, const check_options& options = {});
+
+/// The error of a check that its caller has abandoned.
+std::string check_timeout_text(int timeout_s);
 
 }  // namespace troupe::actors

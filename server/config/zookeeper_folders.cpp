@@ -41,13 +41,17 @@ uid_t owner_of_path(const std::filesystem::path& path) {
 }  // namespace
 
 std::vector<mounted_folder> read_mounts(const std::filesystem::path& table) {
-  std::vector<mounted_folder> mounts;
   std::ifstream lines(table);
-  for (std::string line; std::getline(lines, line);) {
+  return parse_mounts(lines);
+}
+
+std::vector<mounted_folder> parse_mounts(std::istream& table) {
+  std::vector<mounted_folder> mounts;
+  for (std::string line; std::getline(table, line);) {
     std::istringstream words(line);
-    std::string id, parent, device, root, at;
-    if (words >> id >> parent >> device >> root >> at)
-      mounts.push_back({device, unescaped_mount_path(root), unescaped_mount_path(at)});
+    std::string id, parent, device, root, at, flags;
+    if (words >> id >> parent >> device >> root >> at >> flags)
+      mounts.push_back({device, unescaped_mount_path(root), unescaped_mount_path(at), flags.starts_with("ro")});
   }
   return mounts;
 }

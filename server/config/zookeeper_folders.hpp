@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include <filesystem>
+#include <iosfwd>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,9 +17,11 @@ struct mounted_folder {
   std::string device;
   std::filesystem::path root;  ///< the folder of the file system that is mounted
   std::filesystem::path at;
+  bool is_read_only = false;
 };
 
 std::vector<mounted_folder> read_mounts(const std::filesystem::path& table = "/proc/self/mountinfo");
+std::vector<mounted_folder> parse_mounts(std::istream& table);
 /// The mount that holds a path, which must have no links.
 mounted_folder mount_of(const std::filesystem::path&, const std::vector<mounted_folder>&);
 

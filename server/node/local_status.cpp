@@ -33,44 +33,47 @@ std::filesystem::path memory_file_of(pid_t node, const std::string& name) {
   return {};
 }
 
-/// In the order of the file.
-enum class local_record { status, clients };
-
-std::string record_lines(const std::string& encoded) {
-  return std::to_string(persistence::crc32c(encoded)) + '\n' + encoded + '\n';
-}
+}  // namespace
 
 /// A record has two lines: the checksum and the content. The node overwrites them in place, so a reader may get parts of two versions.
-std::optional<std::string> read_complete_record(pid_t node, local_record wanted) {
-  const auto file = memory_file_of(node, status_file_name);
+std::optional<std::string> read_local_record(pid_t node, const std::string& name, int index) {
+  const auto file = memory_file_of(node, name);
   if (file.empty()) return std::nullopt;
   constexpr int max_attempts = 10;
   for (int attempt = 0; attempt < max_attempts; ++attempt) {
     std::ifstream lines(file);
     std::uint32_t checksum = 0;
     std::string encoded;
-    if (wanted == local_record::clients) lines >> checksum >> encoded;
+    for (int skipped = 0; skipped < index; ++skipped) lines >> checksum >> encoded;
     if (lines >> checksum >> encoded && persistence::crc32c(encoded) == checksum) return encoded;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
   return std::nullopt;
 }
 
-}  // namespace
+void local_file::write(std::initializer_list<std::string_view> records) {
+  std::string text;
+  for (const auto record : records) {
+    const auto encoded = to_base64(record);
+    text += std::to_string(persistence::crc32c(encoded)) + '\n' + encoded + '\n';
+  }
+  if (!file_) file_ = unique_fd(::memfd_create(name_, MFD_CLOEXEC));
+  // Without the file, no command can take an earlier content for the current one.
+  if (file_ && ::pwrite(file_.get(), text.data(), text.size(), 0) != std::ssize(text)) file_ = {};
+}
+
+local_status_file::local_status_file() : file_(status_file_name) {}
 
 void local_status_file::write(const status::ensemble_status& now) {
   const auto clients =
       nlohmann::json(tls::connected_clients()).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
-  if (!file_) file_ = unique_fd(::memfd_create(status_file_name, MFD_CLOEXEC));
-  const auto text = record_lines(to_base64(status::encode(now).view())) + record_lines(to_base64(clients));
-  // Without the file, no command can take an earlier status for the current one.
-  if (file_ && ::pwrite(file_.get(), text.data(), text.size(), 0) != std::ssize(text)) file_ = {};
+  file_.write({status::encode(now).view(), clients});
 }
 
-std::optional<std::string> read_local_status(pid_t node) { return read_complete_record(node, local_record::status); }
+std::optional<std::string> read_local_status(pid_t node) { return read_local_record(node, status_file_name, 0); }
 
 std::optional<tls::clients_by_issuer> read_local_clients(pid_t node) {
-  const auto encoded = read_complete_record(node, local_record::clients);
+  const auto encoded = read_local_record(node, status_file_name, 1);
   if (!encoded) return std::nullopt;
   return nlohmann::json::parse(from_base64(*encoded).value_or("{}")).get<tls::clients_by_issuer>();
 }

@@ -6,8 +6,10 @@
 
 #include <sys/types.h>
 
+#include <initializer_list>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/net/tls/connected_clients.hpp"
 #include "base/unique_fd.hpp"
@@ -15,13 +17,28 @@
 
 namespace troupe::actors {
 
+/// A file in memory whose records other processes read with read_local_record.
+class local_file {
+ public:
+  explicit local_file(const char* name) : name_(name) {}
+  void write(std::initializer_list<std::string_view> records);
+
+ private:
+  const char* name_;
+  unique_fd file_;
+};
+
+/// The record in base64. Nothing if this user may not read it, or if the process has no such file.
+std::optional<std::string> read_local_record(pid_t node, const std::string& name, int index);
+
 class local_status_file {
  public:
+  local_status_file();
   /// After a failure commands find no status, and report that.
   void write(const status::ensemble_status&);
 
  private:
-  unique_fd file_;
+  local_file file_;
 };
 
 /// A second file in memory, to which a command appends one byte for each request for fresh restart checks.

@@ -155,7 +155,7 @@ void require_threads_of_actor_system(const caf::actor_system_config& caf_config)
 
 /// A node can follow a restore or a recovery without its backup repository.
 check_result check_restart_for_order(const reload_source& source) {
-  return check_restart(source.load, {.replaced_server = ::getpid(), .checks_repository = false});
+  return check_restart(source.load, {.held = held_ports::of_process(::getpid()), .checks_repository = false});
 }
 
 void set_log_level(const node_config& config) { spdlog::set_level(spdlog::level::from_str(config.log_level)); }

@@ -11,7 +11,11 @@
 
 namespace troupe {
 
-reloader::reloader(const reload_source& source) : source_(source), thread_([this] { run(); }) {}
+reloader::reloader(const reload_source& source)
+    : source_(source),
+      running_({effective_settings(source.at_start, source.caf_at_start), source.flags.settings,
+                source.at_start.data_dir.string()}),
+      thread_([this] { run(); }) {}
 
 reloader::~reloader() {
   {
@@ -48,23 +52,25 @@ void reloader::run() {
     const bool is_requested = std::exchange(requested_, false);
     const auto look = is_requested ? hook() : std::exchange(inspection_, nullptr);
     lock.unlock();
+    std::optional<setting_map> applied;
     try {
       if (is_requested)
-        reload();
+        applied = reload();
       else if (const auto fresh = source_.load(); fresh.errors.empty())
         look(fresh.config);
     } catch (const std::exception& e) {
       spdlog::error(fmt::format("{} failed: {}", is_requested ? "reload" : "reading the configuration", e.what()));
     }
+    if (is_requested) running_.record_reload(applied);
   }
 }
 
-void reloader::reload() {
+std::optional<setting_map> reloader::reload() {
   const auto fresh = source_.load();
   if (!fresh.errors.empty()) {
     for (const auto& error : fresh.errors) spdlog::error("reload: " + error);
     spdlog::error("reload failed: the configuration has errors, so nothing was changed");
-    return;
+    return std::nullopt;
   }
   std::size_t failures = 0;
   for (const auto& [what, apply] : hooks_) {
@@ -77,11 +83,12 @@ void reloader::reload() {
   }
   warn_of_other_changes(fresh.config);
   if (source_.load_caf) warn_of_changes_for_caf(source_.load_caf());
-  if (failures == 0) {
-    spdlog::info("reload complete");
-  } else {
+  if (failures != 0) {
     spdlog::error(fmt::format("reload failed for {} of {} parts; the others were applied", failures, hooks_.size()));
+    return std::nullopt;
   }
+  spdlog::info("reload complete");
+  return effective_settings(fresh.config, {});
 }
 
 void reloader::warn_of_other_changes(const node_config& fresh) const {

@@ -6,11 +6,13 @@
 #include <condition_variable>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "server/config/configuration.hpp"
+#include "server/node/running_settings.hpp"
 #include "server/node/start_record.hpp"
 
 namespace troupe {
@@ -50,12 +52,14 @@ class reloader {
   };
 
   void run();
-  void reload();
+  /// Returns the settings of the files, or nothing after a failure.
+  std::optional<setting_map> reload();
   void warn_of_other_changes(const node_config& fresh) const;
   void warn_of_changes_for_caf(const caf_settings& fresh) const;
 
   const reload_source& source_;
   std::vector<named_hook> hooks_;
+  actors::running_settings_file running_;
 
   std::mutex mutex_;  ///< guards the two flags and the inspection
   std::condition_variable changed_;

@@ -3,7 +3,6 @@
 import json
 import os
 import pathlib
-import pwd
 import re
 import shutil
 import signal
@@ -272,11 +271,6 @@ class PlannedNode(unittest.TestCase):
         self.assert_fails(self.check('backup = {to = "backups", key-file = "missing.key"}'), 1, "missing.key")
         self.assertEqual(self.check('backup = {to = "backups"}')[0], 0)
         self.assertEqual(os.listdir(self.dir / "backups"), [])
-
-    def test_places_that_are_closed_to_the_service(self):
-        service = ["--as-service", f"--user={pwd.getpwuid(os.geteuid()).pw_name}"]
-        self.assert_fails(self.check("", *service, data="/home/troupe"), 2, "systemd hides /home")
-        self.assert_fails(self.check('backup = {to = "/usr/local/backups"}', *service), 1, "write nothing below /usr")
 
     @unittest.skipIf(os.geteuid() != 0, "only root can act as another user")
     def test_root_checks_with_the_rights_of_the_user(self):

@@ -92,7 +92,7 @@ FILE_WRITE = re.compile(r"\b(persistence|backup|mirror)::((write|mark|remove)_\w
 # row above.
 NOT_ACTORS = ("server/node/node_data", "server/node/start_data", "server/node/order_desk", "server/node/start_record", "server/node/local_status",
               "server/node/stale_import", "server/node/mirror_setup", "server/node/deployment", "migration/mirror/recopy", "migration/mirror/note", "server/backup/backup_service",
-              "actors/audit/", "actors/extension/audit_file",)
+              "actors/audit/", "actors/extension/audit_file", "server/check/service_job",)
 
 
 def code_of(text):

@@ -109,8 +109,6 @@ class Refusals(Doors):
         codes = [subprocess.run([*mounted, "env", *variable, *check], capture_output=True).returncode
                  for variable in (["-u", "INVOCATION_ID"], ["INVOCATION_ID=1"])]
         self.assertEqual(codes, [0, 2])
-        for_service = subprocess.run([*mounted, "env", "-u", "INVOCATION_ID", *check, "--as-service", "--user=root"], capture_output=True, text=True)
-        self.assertIn("secret holds the peer secret", for_service.stderr)
 
     def test_a_restriction_among_the_flags_that_the_node_does_not_read_stops_the_start(self):
         file = self.zoo_cfg()

@@ -238,8 +238,7 @@ class Init(harness.CommandTest):
                                    (["../zoo1"], "not a host name"), (["zoo1;"], "not a host name"), (["admin"], "client's certificate"),
                                    (["zoo1", "ZOO1"], "named twice"), (["zoo1", "--days=0"], "--days"),
                                    (["zoo1", "--repository=backups"], "absolute path"), (["zoo1", "--set=id=2"], "'id'"),
-                                   (["zoo1", "--set=data-dir=/home/troupe"], "ProtectHome"), (["zoo1", "--repository=/home/backups"], "ProtectHome"),
-                                   (["zoo1", "--repository=/usr/local/backups"], "ReadWritePaths"), (["zoo1=a,"], "not a host name"),
+                                   (["zoo1=a,"], "not a host name"),
                                    (["zoo1", "--rotate-ca=trust"], "no ensemble yet"),
                                    (["zoo1", "--set=memroy=1GiB"], "memroy"), (["zoo1", "--set=memory"], "KEY=VALUE")):
             with self.subTest(arguments):

@@ -21,11 +21,44 @@ bool is_record(const std::string& name) { return name == history_file || name.st
 
 std::string shown_value(const setting& one) { return one.value.empty() ? "(not set)" : one.value; }
 
+std::string change_text(const setting& before, const setting& after) {
+  if (before.is_secret || after.is_secret) return "another value (not shown)";
+  return shown_value(before) + " -> " + shown_value(after);
+}
+
+/// A node that was reloaded after an edit, or not reloaded, runs with other values than its files have.
+void compare_with_node(const machine_state& machine, const file_set& wanted, apply_plan& plan) {
+  const auto& [now, next] = *machine.running;
+  auto all = now;
+  all.insert(next.begin(), next.end());
+  for (const auto& [key, any] : all) {
+    const auto before = value_or_empty(now, key);
+    const auto after = value_or_empty(next, key);
+    if (before.value == after.value) continue;
+    plan.has_outdated_node = true;
+    if (keys::needs_restart(key, before.value, after.value)) plan.restart_keys.insert(key);
+    const auto installed = value_or_empty(machine.installed.settings, key).value;
+    if (before.value != installed || installed == value_or_empty(wanted.settings, key).value)
+      plan.differences.push_back("the running node: " + key + ": " + change_text(before, after));
+  }
+}
+
+/// No option overrides this. Empty if the node keeps its data.
+std::string data_dir_refusal(const machine_state& machine) {
+  if (!machine.data_dir || machine.origin == configured_by::package) return {};
+  const auto& [from, to, leaves_data] = *machine.data_dir;
+  if (!leaves_data && !machine.is_running) return {};
+  return "data-dir changes from " + from + " to " + to +
+         ", but a deployment moves no data. On one machine at a time: run `sudo systemctl stop troupe`, move the "
+         "files, give the new directory to the user troupe, and deploy with --skip for the machines that are still to "
+         "move. To keep the directory, undo the change of data-dir";
+}
+
 void compare_settings(const machine_state& machine, const file_set& wanted, apply_plan& plan) {
   const auto& installed = machine.installed.settings;
   if (installed.empty()) {
     plan.differences.push_back(node_conf_file + ": replaces a file that has errors");
-    plan.restart_keys.insert(node_conf_file);
+    if (!machine.running) plan.restart_keys.insert(node_conf_file);
     return;
   }
   auto all = installed;
@@ -35,9 +68,8 @@ void compare_settings(const machine_state& machine, const file_set& wanted, appl
     const auto before = value_or_empty(installed, key);
     const auto after = value_or_empty(wanted.settings, key);
     if (before.value == after.value) continue;
-    const auto change = any.is_secret ? "another value (not shown)" : shown_value(before) + " -> " + shown_value(after);
-    plan.differences.push_back(joined(std::vector{node_conf_file, key, change}, ": "));
-    if (keys::needs_restart(key, before.value, after.value)) plan.restart_keys.insert(key);
+    plan.differences.push_back(joined(std::vector{node_conf_file, key, change_text(before, after)}, ": "));
+    if (!machine.running && keys::needs_restart(key, before.value, after.value)) plan.restart_keys.insert(key);
   }
   if (plan.differences.size() == lines_before) plan.differences.push_back(node_conf_file + ": no setting changes");
 }
@@ -167,12 +199,14 @@ apply_plan plan_apply(const machine_state& machine, const file_set& wanted, cons
     describe_change(name, machine, wanted, plan);
   }
   if (replaces(machine, wanted, "peer-secret")) plan.restart_keys.insert("peer-secret");
+  if (machine.running) compare_with_node(machine, wanted, plan);
   if (!machine.is_running) plan.restart_keys.clear();
   if (const auto why = wrong_machine(machine, wanted); !why.empty()) {
     plan.refusals.push_back(why);
     return plan;
   }
   if (!consent.overwrites) plan.refusals = unknown_changes(machine, wanted);
+  if (const auto why = data_dir_refusal(machine); !why.empty()) plan.refusals.push_back(why);
   if (!replaces(machine, wanted, node_conf_file) || machine.origin == configured_by::package) return plan;
   if (plan.refusals.empty() && has_other_history(machine, wanted))
     plan.warnings.emplace_back("the new node.conf replaces one that was deployed from another copy of the directory");

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "server/config/effective_settings.hpp"
+
 namespace troupe::tools::deployment {
 
 inline const std::string node_conf_file = "node.conf";
@@ -22,10 +24,7 @@ inline std::string update_command(const std::string& directory) {
 /// Checksums by file name.
 using checksums = std::map<std::string, std::string>;
 
-struct setting {
-  std::string value;
-  bool is_secret = false;
-};
+using setting = effective_setting;
 
 /// The files in /etc/troupe, or those that are to replace them.
 struct file_set {
@@ -40,6 +39,19 @@ struct file_set {
 /// Who has written the node.conf of a machine.
 enum class configured_by { package, init, other };
 
+/// Both include the flags of the service, which override node.conf.
+struct node_settings {
+  setting_map now{};   ///< with which the node runs
+  setting_map next{};  ///< which the new files give it
+};
+
+/// The new files name another data directory than the node has.
+struct data_dir_change {
+  std::string from{};
+  std::string to{};
+  bool leaves_data = false;  ///< `from` has a node's data, and `to` has none
+};
+
 struct machine_state {
   file_set installed{};
   std::optional<checksums> record{};  ///< of the files as `troupe apply` last installed them
@@ -48,7 +60,9 @@ struct machine_state {
   bool has_data = false;
   bool has_standalone_data = false;  ///< a node has served this data, but never as one of several voters
   bool is_running = false;
-  std::set<std::string> pending_keys{};  ///< installed earlier, but the node has not restarted since
+  std::set<std::string> pending_keys{};    ///< installed earlier, but the node has not restarted since
+  std::optional<node_settings> running{};  ///< nothing: no node runs, or it is of release 0.10.0
+  std::optional<data_dir_change> data_dir{};
 };
 
 struct apply_consent {
@@ -61,6 +75,7 @@ struct apply_plan {
   std::vector<std::string> refusals{};     ///< each names its remedy
   std::vector<std::string> warnings{};
   std::set<std::string> restart_keys{};  ///< the settings that the running node gets only by a restart
+  bool has_outdated_node = false;        ///< the node runs with other values than the new files have
 };
 
 apply_plan plan_apply(const machine_state&, const file_set& wanted, const apply_consent&);

@@ -3,12 +3,24 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "base/text.hpp"
+
 namespace troupe::tools::deployment {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(machine_report, differences, errors, peer_refusals, warnings,
                                                 restart_keys, has_work, is_new, is_running, certificate, has_quorum,
                                                 is_in_sync, is_leader, stop_obstacle, voters_in_sync, members,
-                                                locked_out_clients, has_transition, lacks_backup_key, manual_steps)
+                                                locked_out_clients, has_transition, lacks_backup_key, manual_steps,
+                                                release)
+
+std::string mixed_releases(const std::map<std::string, std::string>& releases) {
+  std::map<std::string, std::string> hosts;
+  for (const auto& [host, release] : releases) append_item(hosts[release], ", ", host);
+  if (hosts.size() < 2) return {};
+  const auto group_text = [](const auto& group) { return group.first + " on " + group.second; };
+  return "The nodes have different releases (" + joined(hosts, "; ", group_text) +
+         "). Finish the upgrade before you use a key of the newer release.";
+}
 
 std::string report_json(const machine_report& report) {
   return nlohmann::json(report).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);

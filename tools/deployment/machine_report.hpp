@@ -19,7 +19,8 @@ struct machine_report {
   bool has_work = false;  ///< a file changes, or an earlier run was interrupted before the reload
   bool is_new = false;    ///< no files of `troupe init` are installed yet
   bool is_running = false;
-  std::string certificate{};  ///< the installed one in PEM, without its key
+  std::string certificate{};       ///< the installed one in PEM, without its key
+  std::string release = "0.10.0";  ///< of the running node, or else of the executable; release 0.10.0 does not send it
   /// The connections whose certificate is of a CA that the new files drop, by identity.
   std::map<std::string, std::uint64_t> locked_out_clients{};
 
@@ -36,6 +37,9 @@ struct machine_report {
   std::set<int> voters_in_sync{};
   std::map<std::string, std::string> members{};  ///< peer addresses by id
 };
+
+/// A warning if the machines have different releases, and otherwise empty. `releases`: by host.
+std::string mixed_releases(const std::map<std::string, std::string>& releases);
 
 /// One line.
 std::string report_json(const machine_report&);

@@ -11,6 +11,7 @@
 
 #include "server/check/own_files.hpp"
 #include "server/check/restart_check.hpp"
+#include "server/check/service_user.hpp"
 
 namespace troupe {
 namespace {
@@ -406,46 +407,6 @@ TEST_CASE(
   CHECK(actors::start_obstacles(c, 0).empty());
 }
 
-TEST_CASE("the restart check reads staged files in the place of the installed ones") {
-  temporary_directory temporary;
-  const actors::staged_files folders{temporary.path / "staged", temporary.path / "installed"};
-  fs::create_directories(folders.staged);
-  fs::create_directories(folders.installed);
-  const auto secret = folders.installed / "secret";
-  std::ofstream(secret) << "too short";
-  std::ofstream(folders.staged / "secret") << "a secret that is long enough";
-  std::ofstream(folders.installed / "users") << "Server { a.DigestLoginModule required user_bob=\"secret\"; };";
-  const auto load = [&] {
-    node_actor_config caf;
-    const auto text =
-        "[troupe]\ndata-dir = \"data\"\nsasl-users = \"users\"\npeer-secret = \"" + secret.string() + "\"\n";
-    auto loaded = parse_configuration(text, "node.conf", folders.staged, caf);
-    loaded.config.client_port = 0;
-    return loaded;
-  };
-  CHECK(actors::check_restart(load).errors.size() == 2);
-  CHECK(actors::check_restart(load, {.staging = folders}).errors == std::vector<std::string>{});
-  auto config = load().config;
-  actors::read_from_staged_folder(config, folders);
-  CHECK(config.data_dir == folders.installed / "data");
-  CHECK_FALSE(fs::exists(config.data_dir));
-}
-
-TEST_CASE("a drop-in of the service opens places that the packaged unit closes") {
-  const actors::service_sandbox packaged;
-  CHECK(contains(packaged.objection("/home/backups", false), "ProtectHome"));
-  CHECK(contains(packaged.objection("/usr/local/data", true), "ReadWritePaths"));
-  CHECK(packaged.objection("/etc/troupe/node.pem", false).empty());
-  CHECK(packaged.objection("/homes/data", true).empty());
-  const auto edited = actors::service_sandbox::from_properties(
-      "LoadState=loaded\nProtectHome=read-only\nReadWritePaths=-/usr/local/data /srv\nBindPaths=/a:/home/b:rbind\n");
-  CHECK(edited.objection("/usr/local/data/troupe", true).empty());
-  CHECK(edited.objection("/home/b/data", true).empty());
-  CHECK(edited.objection("/home/c/node.pem", false).empty());
-  CHECK_FALSE(edited.objection("/home/c/data", true).empty());
-  CHECK(actors::service_sandbox::from_properties("ProtectHome=no\nLoadState=not-found\n").hides_homes);
-}
-
 TEST_CASE("root runs the restart check as another user, and is root again afterwards" *
           doctest::skip(::geteuid() != 0)) {
   temporary_directory temporary;
@@ -457,13 +418,17 @@ TEST_CASE("root runs the restart check as another user, and is root again afterw
   const auto user = actors::find_user("nobody");
   REQUIRE(user);
   const auto directory = fs::current_path();
-  const auto errors = actors::check_restart(load, {.user = user}).errors;
+  const auto check = [&](const actors::check_options& options) {
+    const actors::acting_as acting(*user);
+    return actors::check_restart(load, options);
+  };
+  const auto errors = check({}).errors;
   REQUIRE(errors.size() == 1);
   CHECK(contains(errors[0], "cannot be created or written: Permission denied"));
-  CHECK(actors::check_restart(load, {.user = user, .creates_data_dir = true}).errors == std::vector<std::string>{});
+  CHECK(check({.creates_data_dir = true}).errors == std::vector<std::string>{});
   // The user must still be able to reach the directory that root will create.
   fs::permissions(temporary.path, fs::perms::owner_all);
-  CHECK_FALSE(actors::check_restart(load, {.user = user, .creates_data_dir = true}).passes());
+  CHECK_FALSE(check({.creates_data_dir = true}).passes());
   CHECK(::geteuid() == 0);
   CHECK(fs::current_path() == directory);
   CHECK(fs::is_empty(temporary.path));

@@ -69,6 +69,38 @@ TEST_CASE_FIXTURE(deployed_machine, "the directory of the last deployment can ro
   CHECK(plan({.overwrites = true}).refusals.empty());
 }
 
+TEST_CASE_FIXTURE(deployed_machine, "what the node runs with decides about a restart, whatever its files say") {
+  machine.running = {wanted.settings, wanted.settings};
+  auto& now = machine.running->now;
+  SUBCASE("an edit that the node has never applied") {
+    machine.installed.files["node.conf"] = "edited";
+    machine.installed.settings["memory"].value = "2GiB";
+    CHECK(plan({.overwrites = true}).restart_keys.empty());
+    CHECK_FALSE(plan({.overwrites = true}).has_outdated_node);
+  }
+  SUBCASE("the files are right, but the node was only reloaded") {
+    now["memory"].value = "2GiB";
+    CHECK(plan().restart_keys == std::set<std::string>{"memory"});
+    CHECK(plan().differences == std::vector<std::string>{"the running node: memory: 2GiB -> 1GiB"});
+  }
+  SUBCASE("the files are right, but the node was not reloaded") {
+    now["super-digest"] = {"a digest", true};
+    CHECK(plan().restart_keys.empty());
+    CHECK(plan().has_outdated_node);
+    CHECK(plan().differences == std::vector<std::string>{"the running node: super-digest: another value (not shown)"});
+  }
+}
+
+TEST_CASE_FIXTURE(deployed_machine,
+                  "data-dir changes only after the operator has stopped the node and moved its data") {
+  machine.data_dir = {"/old", "/new", false};
+  CHECK(is_refused("from /old to /new", {.overwrites = true}));
+  machine.is_running = false;
+  CHECK(plan().refusals.empty());
+  machine.data_dir->leaves_data = true;
+  CHECK(is_refused("moves no data", {.overwrites = true}));
+}
+
 TEST_CASE_FIXTURE(deployed_machine, "the differences show no secret") {
   set("memory", "2GiB");
   set("password", "new word");

@@ -35,6 +35,7 @@ class scene : public file_lookups {
     jaas = write("jaas.conf", "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a=\"b\"; };");
     machine.zookeeper = {request.zoo_cfg, {"/var/lib/zookeeper"}, 100, observed_server{.ports = {2181}}};
     machine.service = {.flags = {service_paths::node_conf}, .data_dir = service_paths::home, .bootstraps = true};
+    service().sandbox.of_service = {{"0:1", "/inaccessible/dir", "/home", true}, {"", "/usr", "/usr", true}};
     texts[service_paths::node_conf] = packaged_conf;
     use_node_dir(service_paths::home);
   }
@@ -456,7 +457,7 @@ TEST_CASE_FIXTURE(scene,
   CHECK_THROWS_WITH(plan(), Contains("belongs to ZooKeeper"));
   request.data_dir = "/usr/local/troupe";
   CHECK_THROWS_WITH(plan(), Contains("write nothing below /usr"));
-  service().sandbox.writable_paths = {"/usr/local/troupe"};
+  service().sandbox.of_service.push_back({"", "/usr/local/troupe", "/usr/local/troupe"});
   CHECK(plan().placement.data_dir == "/usr/local/troupe");
 }
 

@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <iostream>
 
 #include "actors/mirror/login_guard.hpp"
@@ -13,6 +12,8 @@
 #include "cluster/status/wording.hpp"
 #include "migration/mirror/note.hpp"
 #include "server/check/restart_check.hpp"
+#include "server/check/service_job.hpp"
+#include "server/check/service_user.hpp"
 #include "server/config/mirror_config.hpp"
 #include "server/config/service_paths.hpp"
 #include "server/node/start_record.hpp"
@@ -22,27 +23,44 @@ namespace troupe::tools {
 
 namespace {
 
-constexpr auto packaged_user = "troupe";
+/// Longer than the waits for the repository, the peers and ZooKeeper together.
+constexpr int service_check_timeout_s = 90;
 
 /// A node that was started in the foreground may use the file of the service too.
 bool is_run_by_service(const node_source& source, const node_config& config) {
   std::error_code ignored;
-  return std::filesystem::exists("/run/systemd/system", ignored) && actors::find_user(packaged_user) &&
-         local_node_source().has_file_of(source) &&
-         !std::filesystem::exists(actors::start_record_file(config.data_dir), ignored);
+  return local_node_source().has_file_of(source) &&
+         !std::filesystem::exists(actors::start_record_file(config.data_dir), ignored) &&
+         actors::has_packaged_service();
+}
+
+/// `given` has only the flags of the command line, because the job finds those of the service in its own environment.
+int check_in_service_job(const node_source& given, const node_check_options& options) {
+  if (::geteuid() != 0) throw usage_error("--as-service needs root; run the command with sudo");
+  actors::service_job job{.arguments = {"node", "--check"}, .timeout_s = service_check_timeout_s};
+  auto& words = job.arguments;
+  if (options.skips_peers) words.emplace_back("--no-peers");
+  if (!given.empty())
+    words.push_back((given.zoo_cfg.empty() ? "--config-file=" : "--zoo-cfg=") +
+                    std::filesystem::absolute(given.file()).string());
+  for (const auto& setting : given.settings) words.push_back("--set=" + setting);
+  for (const auto& definition : given.definitions) words.push_back("--property=" + definition);
+  const auto result = actors::run_as_service(job);
+  if (!result) throw std::runtime_error(actors::check_timeout_text(job.timeout_s));
+  std::cerr << result->errors;
+  std::cout << result->output;
+  return std::cout.flush() ? result->exit_code : 1;
 }
 
 /// Nothing: the check runs as the caller.
-std::optional<actors::service_user> user_of_node(const node_check_options& options, bool is_service,
-                                                 const node_config& config) {
+std::optional<actors::service_user> user_of_node(const node_check_options& options, const node_config& config) {
   if (!options.user.empty()) {
     const auto named = actors::find_user(options.user);
     if (!named) throw usage_error("--user=" + options.user + ": this machine has no such user");
     if (named->id != ::geteuid() && ::geteuid() != 0) throw usage_error("--user needs root; run the command with sudo");
     return named;
   }
-  if (::geteuid() != 0) return std::nullopt;
-  if (is_service) return actors::find_user(packaged_user);
+  if (::geteuid() != 0 || actors::is_service_job()) return std::nullopt;
   // The node has created its lock file, whereas the directory may be a volume that belongs to root.
   struct stat lock {};
   if (::stat((config.data_dir / "lock").c_str(), &lock) != 0) return std::nullopt;
@@ -90,16 +108,18 @@ void node_check_options::add_to(CLI::App& node_command) {
   node_command
       .add_flag("--no-peers", skips_peers, "with --check: does not connect to the peers, or to a mirror's ZooKeeper")
       ->needs(check);
-  node_command
-      .add_flag("--as-service", is_for_service,
-                "with --check: checks with the user and the path restrictions of the systemd service.\n"
-                "This is the default for the service's configuration file")
-      ->needs(check);
+  auto* as_service =
+      node_command
+          .add_flag("--as-service", is_for_service,
+                    "with --check, for root: systemd runs the check with the user, environment and sandbox of\n"
+                    "the service. This is the default for the service's configuration file")
+          ->needs(check);
   node_command
       .add_option("--user", user,
                   "with --check, for root: the user that runs the node. The default is the user of the\n"
                   "service, or else the user that last ran the node")
       ->type_name("NAME")
+      ->excludes(as_service)
       ->needs(check);
 }
 
@@ -113,6 +133,8 @@ std::vector<std::string> node_check_options::arguments() const {
 }
 
 int check_node(node_source source, const node_check_options& options) {
+  const auto given = source;
+  if (options.is_for_service) return check_in_service_job(given, options);
   if (source.empty()) {
     const auto local = local_node_source();
     source.config_file = local.config_file;
@@ -124,21 +146,16 @@ int check_node(node_source source, const node_check_options& options) {
   source = with_service_settings(std::move(source));
   node_actor_config caf;
   const auto first = load_node_source(source, caf);
-  for (const auto& remark : first.remarks) complain(remark);
   const auto& config = first.loaded.config;
+  if (::geteuid() == 0 && options.user.empty() && !actors::is_service_job() && is_run_by_service(source, config))
+    return check_in_service_job(given, options);
+  for (const auto& remark : first.remarks) complain(remark);
   kerberos::use_configuration(config.kerberos_config);
   spdlog::set_level(spdlog::level::off);  // The code of the start logs its progress.
 
-  const bool is_service = options.is_for_service || is_run_by_service(source, config);
-  actors::check_options how{.asks_peers = !options.skips_peers, .loads_plugins = true};
-  if (is_service) {
-    how.sandbox = actors::service_sandbox::of_this_machine();
-    // By this variable of systemd, the check of the secrets tells a service from a container.
-    ::setenv("INVOCATION_ID", "check", 0);
-  }
+  const actors::check_options how{.asks_peers = !options.skips_peers, .loads_plugins = true};
   // The node's user may control the code of the plug-ins, so the process drops root's privileges permanently.
-  if (const auto user = user_of_node(options, is_service, config); user && user->id != ::geteuid())
-    actors::become(*user);
+  if (const auto user = user_of_node(options, config); user && user->id != ::geteuid()) actors::become(*user);
   const auto load = [&] {
     node_actor_config unused;
     return load_node_source(source, unused).loaded;

@@ -1,29 +1,35 @@
 /// `troupe apply`: checks and installs the files of one node, on that node's machine.
 
+#include <poll.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <array>
+#include <csignal>
 #include <iostream>
 #include <memory>
 
-#include "base/net/kerberos/environment.hpp"
 #include "base/printable.hpp"
 #include "base/programs.hpp"
 #include "base/text.hpp"
 #include "persistence/directory/small_files.hpp"
-#include "server/check/restart_check.hpp"
+#include "server/check/service_check.hpp"
+#include "server/check/service_user.hpp"
 #include "server/config/service_paths.hpp"
+#include "server/config/zookeeper_folders.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/node_source.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/setup/certificates.hpp"
+#include "tools/commands/setup/file_modes.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
 #include "tools/commands/setup/locked_out_clients.hpp"
 #include "tools/commands/setup/machine_files.hpp"
 #include "tools/commands/setup/machine_service.hpp"
+#include "tools/commands/setup/step_watch.hpp"
 #include "tools/commands/setup/transition_files.hpp"
 
 namespace troupe::tools::setup {
@@ -47,11 +53,22 @@ struct apply_options {
   int timeout_s = 300;
 };
 
+/// Without a terminal, the end of ssh sends no signal to its remote command. It only closes the pipes.
+void require_caller() {
+  std::array<pollfd, 2> outputs{{{STDOUT_FILENO, 0, 0}, {STDERR_FILENO, 0, 0}}};
+  if (::poll(outputs.data(), outputs.size(), 0) > 0)
+    throw std::runtime_error("nothing was changed, because the caller has closed the output of this command");
+}
+
 class apply_run {
  public:
-  apply_run(const apply_options& options, const std::filesystem::path& source, const actors::service_user& user)
-      : options_(options), user_(user), names_(names_to_install(source)), staged_(source, names_, user.group) {
-    wanted_ = read_file_set(staged_.path(), names_);
+  apply_run(const apply_options& options, const std::filesystem::path& source, gid_t group)
+      : options_(options),
+        names_(names_to_install(source)),
+        staged_(source, names_),
+        wanted_(read_file_set(staged_.path(), names_)),
+        modes_(group, wanted_.settings) {
+    for (const auto& name : names_) modes_.set(staged_.path(), name);
     wanted_.history = read_history(source);
     read_machine();
     plan_ = deployment::plan_apply(machine_, wanted_, options.consent);
@@ -59,10 +76,13 @@ class apply_run {
                .errors = plan_.refusals,
                .warnings = plan_.warnings,
                .restart_keys = plan_.restart_keys,
-               .has_work = !plan_.changed_files.empty() || needs_reload_ || !machine_.record,
+               .has_work = !plan_.changed_files.empty() || plan_.has_outdated_node || needs_reload_ || !machine_.record,
                .is_new = machine_.origin != deployment::configured_by::init,
-               .is_running = machine_.is_running};
-    if (report_.errors.empty()) check_new_files();
+               .is_running = machine_.is_running,
+               .release = TROUPE_VERSION};
+    add_wrong_modes();
+    // The operator must learn that a new data directory is unusable before the data is moved there.
+    if (report_.errors.empty() || machine_.data_dir) check_new_files();
   }
 
   int run() {
@@ -78,7 +98,6 @@ class apply_run {
       return 0;
     }
     install_and_activate();
-    if (options_.waits) await_sync(id_, options_.timeout_s);
     return std::cout.flush() ? 0 : 1;
   }
 
@@ -107,6 +126,7 @@ class apply_run {
     }
     invocation_ = service_invocation();
     machine_.is_running = !invocation_.empty();
+    read_running_node(installed.errors.empty() ? installed.config.data_dir : "");
     const auto record = read_record(service_folder);
     if (!record) return;
     machine_.record = record->files;
@@ -115,19 +135,50 @@ class apply_run {
     needs_reload_ = record->needs_reload;
   }
 
-  actors::check_result check_folder(const std::filesystem::path& folder, bool is_staged) const {
-    actors::check_options how{.user = user_,
-                              .sandbox = actors::service_sandbox::of_this_machine(),
-                              .asks_peers = !options_.skips_peers,
-                              .checks_repository = is_staged};
-    if (is_staged) how.staging = actors::staged_files{folder, service_folder};
-    const auto load = [&] {
-      node_actor_config caf;
-      auto loaded = load_as_installed(folder, caf);
-      kerberos::use_configuration(loaded.config.kerberos_config);
-      return loaded;
-    };
-    return actors::check_restart(load, how);
+  /// `data_dir`: as the installed file names it; empty if that has errors.
+  void read_running_node(std::filesystem::path data_dir) {
+    const auto running = machine_.is_running ? settings_of_service() : std::nullopt;
+    if (running) flags_ = running->flags;
+    node_actor_config caf;
+    const auto next = load_as_installed(staged_.path(), caf, flags_);
+    if (!next.errors.empty()) return;
+    if (running) {
+      machine_.running = {running->settings, effective_settings(next.config, caf_settings_of(caf))};
+      data_dir = running->data_dir;
+    }
+    const auto& next_dir = next.config.data_dir;
+    if (data_dir.empty() || without_links(data_dir) == without_links(next_dir)) return;
+    const bool leaves_data = std::filesystem::exists(data_dir / persistence::identity_file) &&
+                             !std::filesystem::exists(next_dir / persistence::identity_file);
+    machine_.data_dir = {data_dir.string(), next_dir.string(), leaves_data};
+  }
+
+  /// The right mode of node.conf depends on its content, so a node.conf that is replaced is left out.
+  std::vector<std::string> files_with_known_mode() const {
+    auto names = names_;
+    if (std::ranges::count(plan_.changed_files, deployment::node_conf_file) != 0)
+      std::erase(names, deployment::node_conf_file);
+    return names;
+  }
+
+  void add_wrong_modes() {
+    const auto lines = modes_.differences(service_folder, files_with_known_mode());
+    report_.differences.insert(report_.differences.end(), lines.begin(), lines.end());
+    report_.has_work = report_.has_work || !lines.empty();
+  }
+
+  actors::check_result check_files(bool is_staged) const {
+    const auto repository = wanted_.settings.find("backup.to");
+    const bool has_backups = repository != wanted_.settings.end() &&
+                             !(repository->second.value.empty() && wanted_.settings.at("backup.put").value.empty());
+    std::vector<actors::bound_folder> folders;
+    if (is_staged) folders.push_back({staged_.path(), service_folder});
+    return actors::check_as_service({.settings = flags_,
+                                     .replaces_server = machine_.is_running && machine_.data_dir,
+                                     .asks_peers = !options_.skips_peers && report_.errors.empty(),
+                                     .reports_revoked_peers = is_staged,
+                                     .checks_repository = is_staged && has_backups},
+                                    folders, options_.timeout_s);
   }
 
   bool changes_repository() const {
@@ -139,7 +190,7 @@ class apply_run {
   }
 
   void check_new_files() {
-    const auto result = check_folder(staged_.path(), true);
+    const auto result = check_files(true);
     for (const auto& error : result.errors) report_.errors.push_back("the node would not start: " + error);
     if (!result.errors.empty()) return;
     id_ = parse_integer<int>(wanted_.settings.at("id").value).value_or(0);
@@ -149,7 +200,7 @@ class apply_run {
     report_.warnings.insert(report_.warnings.end(), result.certificate_warnings.begin(),
                             result.certificate_warnings.end());
     if (result.refusals.empty()) return;
-    const auto accepting = check_folder(service_folder, false).accepting_peers;
+    const auto accepting = check_files(false).accepting_peers;
     for (const auto& [peer, reason] : result.refusals) {
       const bool stops = restarts() || deployment::is_new_refusal(machine_, peer, {accepting.begin(), accepting.end()});
       const auto text = "the connection with node " + std::to_string(peer) + " would be refused: " + reason;
@@ -176,34 +227,91 @@ class apply_run {
     return machine_.is_running && is_wanted;
   }
 
+  std::string node_text() const { return "node " + std::to_string(id_); }
+
   void install_and_activate() {
-    if (restarts() && !options_.is_forced) await_safe_stop(id_, options_.timeout_s);
+    if (restarts() && !options_.is_forced) {
+      if (const auto why = await_safe_stop(id_, options_.timeout_s, require_caller); !why.empty())
+        throw std::runtime_error("nothing was changed: " + node_text() + " is not safe to stop after " +
+                                 std::to_string(options_.timeout_s) + " seconds: " + why +
+                                 "\n`sudo troupe status` on that machine shows the details");
+    }
+    deployment::judged_step step{.has_former_files = !plan_.changed_files.empty(),
+                                 .withdrawal = deployment::access_withdrawal(machine_.installed, wanted_)};
+    if (options_.waits && machine_.is_running) step.before = observe_node(id_);
+    require_caller();
+    // From here on the step is completed and judged, even if nobody reads its output.
+    std::signal(SIGHUP, SIG_IGN);
+    // The former files are repaired too, because they may come back.
+    for (const auto& name : files_with_known_mode()) modes_.set(service_folder, name);
     deployment_record record{machine_.record.value_or(machine_.installed.files), invocation_, plan_.restart_keys, true};
     for (const auto& [name, checksum] : wanted_.files) record.files[name] = checksum;
-    if (!plan_.changed_files.empty()) {
-      const auto former = staged_.install(plan_.changed_files, record);
-      std::cout << "The former files are in " << former.string() << "." << std::endl;
+    if (step.has_former_files) {
+      former_ = staged_.install(plan_.changed_files, record);
+      std::cout << "The former files are in " << former_.string() << "." << std::endl;
     }
     control_service("enable");
-    if (!machine_.is_running || restarts()) {
-      control_service("restart");
-      std::cout << (machine_.is_running ? "Restarted" : "Started") << " node " << id_ << ".\n";
-    } else {
-      control_service("reload");
-      std::cout << (report_.has_work ? "Reloaded node " + std::to_string(id_) + ".\n" : "No file has changed.\n");
-      if (!plan_.restart_keys.empty())
-        std::cout << "Node " << id_ << " needs a restart for " << printable(joined(plan_.restart_keys, ", ")) << ".\n";
+    const bool is_start = !machine_.is_running || restarts();
+    auto watch = is_start ? step_watch::restart(id_, options_.timeout_s) : step_watch::reload(id_, options_.timeout_s);
+    if (watch.failure().empty()) {
+      print_activation(is_start);
+      record.needs_reload = false;
+      write_record(service_folder, record);
     }
-    record.needs_reload = false;
-    write_record(service_folder, record);
+    if (options_.waits) return judge(step, watch, is_start);
+    if (!watch.failure().empty()) throw std::runtime_error(node_text() + " " + watch.failure() + watch.logged_errors());
+  }
+
+  void print_activation(bool is_start) const {
+    if (is_start) {
+      std::cout << (machine_.is_running ? "Restarted " : "Started ") << node_text() << ".\n";
+      return;
+    }
+    std::cout << (report_.has_work ? "Reloaded " + node_text() + ".\n" : "No file has changed.\n");
+    if (!plan_.restart_keys.empty())
+      std::cout << "Node " << id_ << " needs a restart for " << printable(joined(plan_.restart_keys, ", ")) << ".\n";
+  }
+
+  void judge(const deployment::judged_step& step, step_watch& watch, bool was_start) {
+    const auto verdict = watch.await_verdict(step);
+    if (verdict.outcome == deployment::step_outcome::accept) {
+      // Without an earlier observation, all findings would count as new.
+      if (!step.before.is_in_sync) return;
+      for (const auto& summary : deployment::new_findings(step.before, watch.last())) complain("warning: " + summary);
+      return;
+    }
+    complain(node_text() + " " + verdict.problem + watch.logged_errors());
+    if (verdict.outcome == deployment::step_outcome::stop)
+      throw std::runtime_error("the new files stay installed, because " + verdict.why_files_stay +
+                               "; `sudo troupe status` and `journalctl -u troupe` on that machine show the details");
+    staged_.put_back(former_, plan_.changed_files);
+    const auto problem =
+        activate_former_files(step, !was_start && service_invocation() == invocation_, watch.last().is_in_sync);
+    throw std::runtime_error("the former files are installed again, " + (problem.empty()
+                                                                             ? "and " + node_text() + " is in sync"
+                                                                             : "but " + node_text() + " " + problem));
+  }
+
+  /// Returns what is still wrong with the node.
+  std::string activate_former_files(const deployment::judged_step& step, bool only_reloads, bool is_in_sync) const {
+    if (!only_reloads && is_in_sync && !options_.is_forced) {
+      if (const auto why = await_safe_stop(id_, options_.timeout_s, [] {}); !why.empty())
+        return "needs a restart, and is not safe to stop: " + why;
+    }
+    auto watch =
+        only_reloads ? step_watch::reload(id_, options_.timeout_s) : step_watch::restart(id_, options_.timeout_s);
+    const auto problem = watch.await_verdict(step).problem;
+    return problem.empty() ? "" : problem + watch.logged_errors();
   }
 
   const apply_options& options_;
-  actors::service_user user_;
   std::vector<std::string> names_;  ///< of the files to install
   staged_folder staged_;
   deployment::file_set wanted_;
+  file_modes modes_;
   deployment::machine_state machine_;
+  std::vector<std::string> flags_;  ///< the --set flags of the running node
+  std::filesystem::path former_;    ///< the copy of the files that this run has replaced
   std::string invocation_;
   bool needs_reload_ = false;  ///< An earlier run was interrupted after it had installed its files.
   int id_ = 0;                 ///< of the node; 0 until the new files have passed the check
@@ -221,7 +329,7 @@ int apply_command(const apply_options& options) {
     throw usage_error("apply: this machine lacks the user troupe or /etc/troupe; install Troupe's package first");
   spdlog::set_level(spdlog::level::off);  // The code of the start logs its progress.
   ::umask(S_IRWXG | S_IRWXO);
-  adopt_service_environment();
+  std::signal(SIGPIPE, SIG_IGN);
   ensure_directory(apply_run_folder, private_directory_mode);
   const directory_lock lock(apply_run_folder);
   const scratch_folder unpacked(apply_run_folder / "files");
@@ -229,7 +337,7 @@ int apply_command(const apply_options& options) {
   const auto source = is_archive ? unpacked.path() : options.source;
   const scratch_folder transition(apply_run_folder / "transition");
   if (options.is_transition) write_transition(source, transition.path());
-  return apply_run(options, options.is_transition ? transition.path() : source, *user).run();
+  return apply_run(options, options.is_transition ? transition.path() : source, user->group).run();
 }
 
 }  // namespace
@@ -262,7 +370,8 @@ run_command add_apply(CLI::App& app) {
       ->type_name("WHEN")
       ->check(CLI::IsMember({"never", "if-needed", "always"}).description(""));
   command->add_flag("--force-restart", options->is_forced, "with --restart: also if the node is not safe to stop");
-  command->add_flag("--wait", options->waits, "waits until the node is in sync");
+  command->add_flag("--wait", options->waits,
+                    "waits until the node is in sync; if the step has harmed it, puts the former files back");
   command->add_option("--timeout", options->timeout_s, "limit of each wait (default: 300)")
       ->type_name("SECONDS")
       ->check(CLI::PositiveNumber.description(""));

@@ -65,6 +65,7 @@ class deploy_run {
     for (const auto& line : update_.renewals) std::cout << "New certificate: " << printable(line) << "\n";
     for (const auto& line : update_.warnings) std::cout << "Warning: " << printable(line) << "\n";
     for (const auto& one : machines_) print_findings(one);
+    print_releases();
     if (deployment::needs_transition(machines_)) {
       request_.is_transition = true;
       plan = check_machines();
@@ -189,6 +190,13 @@ class deploy_run {
       throw std::runtime_error("the ensemble serves again, but " + machines_[step.machine].host +
                                " is not a member yet; run this command again to add it");
     }
+  }
+
+  void print_releases() const {
+    std::map<std::string, std::string> releases;
+    for (const auto& one : machines_) releases[one.host] = one.report.release;
+    if (const auto text = deployment::mixed_releases(releases); !text.empty())
+      std::cout << "Warning: " << printable(text) << "\n";
   }
 
   static void print_findings(const deployment::checked_machine& one) {

@@ -9,7 +9,6 @@
 #include "base/printable.hpp"
 #include "base/text.hpp"
 #include "cluster/status/commands.hpp"
-#include "server/check/service_sandbox.hpp"
 #include "server/config/configuration_reader.hpp"
 #include "server/config/configuration_source.hpp"
 #include "server/config/configuration_value.hpp"
@@ -366,25 +365,6 @@ std::set<std::string> files_in_use(const std::vector<machine>& before, const ear
   return names;
 }
 
-std::vector<std::string> places_closed_to_service(const node_config& config) {
-  const actors::service_sandbox packaged;
-  auto errors = packaged.closed_places(config);
-  const bool has_directory = !config.backup.to.empty() && !config.backup.in_s3();
-  const auto why = has_directory ? packaged.objection(config.backup.to, true) : "";
-  if (!why.empty()) errors.push_back(config.backup.to.string() + " (the backup repository): " + why);
-  return errors;
-}
-
-/// Only the command line is refused. The machines may have a drop-in for the unit, which `troupe apply` takes into account.
-void refuse_closed_places(const node_config& config, const std::vector<std::string>& earlier,
-                          const std::filesystem::path& file) {
-  for (const auto& error : places_closed_to_service(config)) {
-    if (std::ranges::count(earlier, error) != 0) continue;
-    throw usage_error(error + "\nif you have opened that place on all machines, write the setting into " +
-                      file.string() + " instead");
-  }
-}
-
 std::string prometheus_job(const init_plan& plan) {
   const bool has_tls =
       std::ranges::any_of(plan.machines, [](const auto& one) { return one.config.secure_metrics_port != 0; });
@@ -448,20 +428,17 @@ init_plan plan_init(const init_request& request, const earlier_run& earlier) {
 
   const auto requested = requested_settings(request);
   std::set<std::string> in_use;
-  std::vector<std::string> closed_before;
   if (earlier.settings) {
     const auto settings = with_final_newline(*earlier.settings);
     auto before = plan.machines;
     node_conf_maker(request.directory, settings, earlier).make_all(before);
     in_use = files_in_use(before, earlier);
-    closed_before = places_closed_to_service(before.front().config);
     plan.settings = extended_settings(settings, requested, file);
   } else {
     plan.settings = first_settings(requested);
   }
   node_conf_maker(request.directory, plan.settings, earlier).make_all(plan.machines);
   plan.config = plan.machines.front().config;
-  refuse_closed_places(plan.config, closed_before, file);
 
   const auto named = files_named_by_any(plan.machines);
   if (named.contains("ca.key"))

@@ -15,7 +15,6 @@
 #include "base/text.hpp"
 #include "persistence/store/new_file.hpp"
 #include "server/config/configuration_source.hpp"
-#include "server/config/key.hpp"
 #include "server/config/service_paths.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/certificates.hpp"
@@ -33,32 +32,34 @@ namespace {
 const std::string record_file = ".deployed";
 const std::filesystem::path former_files_folder = "/etc/troupe.former";
 
-std::map<std::string, deployment::setting> effective_settings(const node_config& config, const node_actor_config& caf) {
-  // The commands of a repository may contain tokens, and a digest lets its reader guess the password.
-  static const std::set<std::string> sensitive{"put", "get", "list", "remove", "super-digest"};
-  std::map<std::string, deployment::setting> settings;
-  for (const auto& row : keys::node_keys())
-    if (row.name != "backup") settings[row.name] = {row.print(config), row.is_hidden || sensitive.contains(row.name)};
-  for (const auto& row : keys::backup_keys())
-    settings["backup." + row.name] = {row.print(config.backup), row.is_hidden || sensitive.contains(row.name)};
-  for (const auto& [key, value] : caf_settings_of(caf)) settings[key] = {value, key.ends_with("passphrase")};
-  const auto member_text = [](const member_config& one) { return std::to_string(one.id) + "=" + one.address.text(); };
-  settings["members"].value = joined(config.members, ",", member_text);
-  return settings;
-}
-
 bool has_settings_of_package(const deployment::file_set& installed) {
   node_actor_config caf;
   const auto packaged = parse_configuration(
       "[troupe]\ndata-dir = \"/var/lib/troupe\"\nclient-address = \"127.0.0.1\"\nclient-port = 2181\n", "the package",
       service_paths::configuration_dir, caf);
   const auto is_same = [](const auto& one, const auto& other) { return one.second.value == other.second.value; };
-  return std::ranges::equal(effective_settings(packaged.config, caf), installed.settings, is_same);
+  return std::ranges::equal(effective_settings(packaged.config, caf_settings_of(caf)), installed.settings, is_same);
 }
 
 void copy_with_attributes(const std::filesystem::path& from, const std::filesystem::path& to) {
   output_of_program({"cp", "-aT", from.string(), to.string()});
   output_of_program({"sync", "-f", to.string()});
+}
+
+/// Copies a link, or a file with its owner and mode.
+void replace_by_copy(const std::filesystem::path& source, const std::filesystem::path& target) {
+  ensure_directory(target.parent_path(), public_directory_mode);
+  const auto fresh = target.string() + ".new";
+  copy_with_attributes(source, fresh);
+  std::filesystem::rename(fresh, target);
+}
+
+void stage_file(const std::filesystem::path& source, const std::filesystem::path& target) {
+  ensure_directory(target.parent_path(), public_directory_mode);
+  std::filesystem::remove(target);
+  if (std::filesystem::is_symlink(source)) return std::filesystem::copy_symlink(source, target);
+  const auto executable = static_cast<mode_t>(std::filesystem::status(source).permissions()) & S_IXUSR;
+  write_file(target, content_if_present(source), secret_mode | executable);
 }
 
 }  // namespace
@@ -87,10 +88,12 @@ std::vector<std::string> file_names_in(const std::filesystem::path& folder) {
   return names;
 }
 
-configuration_result load_as_installed(const std::filesystem::path& folder, node_actor_config& caf) {
+configuration_result load_as_installed(const std::filesystem::path& folder, node_actor_config& caf,
+                                       const std::vector<std::string>& flags) {
   const auto bytes = read_configuration_file(folder / deployment::node_conf_file);
   if (!bytes.error.empty()) return {{}, {bytes.error}};
-  return parse_configuration(plain_text(bytes.text), deployment::node_conf_file, service_paths::configuration_dir, caf);
+  return parse_configuration(plain_text(bytes.text), deployment::node_conf_file, service_paths::configuration_dir, caf,
+                             flags);
 }
 
 deployment::file_set read_file_set(const std::filesystem::path& folder, const std::vector<std::string>& names) {
@@ -104,7 +107,7 @@ deployment::file_set read_file_set(const std::filesystem::path& folder, const st
   }
   node_actor_config caf;
   if (const auto loaded = load_as_installed(folder, caf); loaded.errors.empty())
-    found.settings = effective_settings(loaded.config, caf);
+    found.settings = effective_settings(loaded.config, caf_settings_of(caf));
   for (const auto& ca : certificates_of(content_if_present(folder / "ca.pem"))) found.cas.insert(ca.subject);
   const auto own = certificates_of(content_if_present(folder / deployment::certificate_file));
   found.certificate =
@@ -138,27 +141,10 @@ scratch_folder::~scratch_folder() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-staged_folder::staged_folder(const std::filesystem::path& source, const std::vector<std::string>& names, gid_t group)
-    : installed_(std::filesystem::canonical(service_paths::configuration_dir)),
-      copy_(installed_.string() + ".staged"),
-      group_(group) {
+staged_folder::staged_folder(const std::filesystem::path& source, const std::vector<std::string>& names)
+    : installed_(std::filesystem::canonical(service_paths::configuration_dir)), copy_(installed_.string() + ".staged") {
   output_of_program({"cp", "-aT", installed_.string(), path().string()});
-  for (const auto& name : names) put(source / name, path() / name);
-}
-
-void staged_folder::put(const std::filesystem::path& source, const std::filesystem::path& target) const {
-  ensure_directory(target.parent_path(), public_directory_mode);
-  if (std::filesystem::is_symlink(source)) {
-    std::filesystem::remove(target);
-    std::filesystem::copy_symlink(source, target);
-    return;
-  }
-  const auto mode = (static_cast<mode_t>(std::filesystem::status(source).permissions()) & 0755) | S_IRGRP;
-  persistence::new_file fresh(target);
-  if (::fchown(fresh.descriptor(), 0, group_) != 0 || ::fchmod(fresh.descriptor(), mode) != 0)
-    persistence::fail_file(target, "set the owner and the mode", errno);
-  fresh.write(content_if_present(source));
-  fresh.finish();
+  for (const auto& name : names) stage_file(source / name, path() / name);
 }
 
 std::filesystem::path staged_folder::install(const std::vector<std::string>& changed, const deployment_record& record) {
@@ -166,18 +152,32 @@ std::filesystem::path staged_folder::install(const std::vector<std::string>& cha
   ensure_directory(former_files_folder, private_directory_mode);
   auto former = former_files_folder / utc_text(system_clock_ms());
   copy_with_attributes(installed_, former);
+  exchange(changed);
+  return former;
+}
+
+void staged_folder::put_back(const std::filesystem::path& former, const std::vector<std::string>& changed) {
+  std::filesystem::remove_all(path());
+  copy_with_attributes(former, path());
+  exchange(changed);
+}
+
+void staged_folder::exchange(std::vector<std::string> changed) {
   output_of_program({"sync", "-f", path().string()});
-  if (::renameat2(AT_FDCWD, path().c_str(), AT_FDCWD, installed_.c_str(), RENAME_EXCHANGE) == 0) {
-    persistence::sync_directory(installed_.parent_path());
-    return former;
-  }
+  if (::renameat2(AT_FDCWD, path().c_str(), AT_FDCWD, installed_.c_str(), RENAME_EXCHANGE) == 0)
+    return persistence::sync_directory(installed_.parent_path());
   if (errno != EINVAL && errno != EXDEV && errno != EBUSY) persistence::fail_file(installed_, "exchange", errno);
   // A mount point cannot be exchanged, and neither can folders on NFS. The next run completes this loop after an interruption.
   complain("warning: " + installed_.string() +
            " cannot be exchanged in one step, so its files are replaced one by one");
-  for (const auto& name : changed) put(path() / name, installed_ / name);
-  write_record(installed_, record);
-  return former;
+  changed.push_back(record_file);
+  for (const auto& name : changed) {
+    if (std::filesystem::exists(std::filesystem::symlink_status(path() / name)))
+      replace_by_copy(path() / name, installed_ / name);
+    else
+      std::filesystem::remove(installed_ / name);
+  }
+  output_of_program({"sync", "-f", installed_.string()});
 }
 
 }  // namespace troupe::tools::setup

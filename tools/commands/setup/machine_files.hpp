@@ -1,8 +1,6 @@
 #pragma once
 /// Reads and replaces the files in /etc/troupe, for `troupe apply`. Only root can use it.
 
-#include <sys/types.h>
-
 #include <filesystem>
 #include <optional>
 #include <set>
@@ -29,7 +27,8 @@ void write_record(const std::filesystem::path& folder, const deployment_record&)
 std::vector<std::string> file_names_in(const std::filesystem::path& folder);
 
 /// Reads node.conf of this folder as if it were in /etc/troupe.
-configuration_result load_as_installed(const std::filesystem::path& folder, node_actor_config&);
+configuration_result load_as_installed(const std::filesystem::path& folder, node_actor_config&,
+                                       const std::vector<std::string>& flags = {});
 
 /// Of the named files, those that exist in the folder.
 deployment::file_set read_file_set(const std::filesystem::path& folder, const std::vector<std::string>& names);
@@ -54,20 +53,21 @@ class scratch_folder {
 /// A copy of /etc/troupe beside that folder, with the new files in it.
 class staged_folder {
  public:
-  /// The files get the owner root and this group, which may read them.
-  staged_folder(const std::filesystem::path& source, const std::vector<std::string>& names, gid_t group);
+  /// The new files are private until the caller sets their modes.
+  staged_folder(const std::filesystem::path& source, const std::vector<std::string>& names);
 
   const std::filesystem::path& path() const { return copy_.path(); }
 
   /// Copies the installed files to a new folder, which it returns, and then exchanges both sets in one step.
   std::filesystem::path install(const std::vector<std::string>& changed, const deployment_record&);
+  /// Takes the result and the argument of `install`.
+  void put_back(const std::filesystem::path& former, const std::vector<std::string>& changed);
 
  private:
-  void put(const std::filesystem::path& source, const std::filesystem::path& target) const;
+  void exchange(std::vector<std::string> changed);
 
   std::filesystem::path installed_;
   scratch_folder copy_;
-  gid_t group_;
 };
 
 }  // namespace troupe::tools::setup

@@ -1,9 +1,15 @@
 #pragma once
 /// The systemd service of this machine, and the ensemble as its node sees it.
 
+#include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 
+#include "base/clock.hpp"
+#include "server/node/running_settings.hpp"
 #include "tools/deployment/machine_report.hpp"
+#include "tools/deployment/step_verdict.hpp"
 
 namespace troupe::tools::setup {
 
@@ -13,14 +19,24 @@ std::string service_invocation();
 /// `verb` is one of systemctl. Throws std::runtime_error.
 void control_service(const std::string& verb);
 
-/// Gives this process the AWS variables of /etc/default/troupe, with which the service reaches its backup repository.
-void adopt_service_environment();
+/// Nothing if no node runs, or if it is of release 0.10.0.
+std::optional<actors::running_settings> settings_of_service();
+
+deployment::node_observation observe_node(int id);
 
 /// Fills in the fields about the ensemble. They keep their defaults if the node does not answer.
 void describe_ensemble(int id, deployment::machine_report&);
 
-/// Both throw std::runtime_error after the timeout.
-void await_safe_stop(int id, int timeout_s);
-void await_sync(int id, int timeout_s);
+/// Returns why the node is still not safe to stop after the timeout, or an empty text. `on_turn` may throw to end the wait.
+std::string await_safe_stop(int id, int timeout_s, const std::function<void()>& on_turn);
+
+/// Prints now and then what a long wait is for.
+class wait_notice {
+ public:
+  void print_if_due(const std::string& obstacle);
+
+ private:
+  std::int64_t due_ms_ = steady_clock_ms() + 15'000;
+};
 
 }  // namespace troupe::tools::setup

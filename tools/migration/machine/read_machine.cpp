@@ -11,6 +11,7 @@
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/store/disk_space.hpp"
 #include "persistence/store/moving.hpp"
+#include "server/check/service_check.hpp"
 #include "server/config/credentials.hpp"
 #include "server/config/secret_files.hpp"
 #include "server/config/service_paths.hpp"
@@ -32,6 +33,16 @@ node_config config_of_service(const service_flags& flags) {
   return load_zoo_cfg(flags.zoo_cfg, caf, flags.settings, flags.definitions).loaded.config;
 }
 
+service_mounts mounts_of_service() {
+  constexpr int timeout_s = 60;
+  const auto result =
+      actors::run_as_service({.program = "/bin/cat", .arguments = {"/proc/self/mountinfo"}, .timeout_s = timeout_s});
+  if (!result) throw refused(actors::check_timeout_text(timeout_s));
+  if (result->exit_code != 0) throw refused("cannot read the mounts of troupe.service: " + result->errors);
+  std::istringstream table(result->output);
+  return {read_mounts(), parse_mounts(table)};
+}
+
 /// Nothing if the package is not installed.
 std::optional<packaged_service> find_service(const service_flags& flags) {
   const auto user = actors::find_user("troupe");
@@ -42,7 +53,7 @@ std::optional<packaged_service> find_service(const service_flags& flags) {
   auto unit = show_unit("troupe.service", "LoadState,ActiveState,MainPID");
   const auto config = flags.config_file.empty() && flags.zoo_cfg.empty() ? node_config() : config_of_service(flags);
   return packaged_service{.user = *user,
-                          .sandbox = actors::service_sandbox::of_this_machine(),
+                          .sandbox = unit["LoadState"] == "loaded" ? mounts_of_service() : service_mounts(),
                           .flags = flags,
                           .data_dir = config.data_dir,
                           .bootstraps = config.auto_bootstrap,

@@ -13,12 +13,12 @@
 
 #include "migration/operations/login_probe.hpp"
 #include "migration/operations/way_in.hpp"
-#include "server/check/service_sandbox.hpp"
 #include "server/check/service_user.hpp"
 #include "server/config/configuration_source.hpp"
 #include "server/config/zoo_cfg.hpp"
 #include "server/config/zookeeper_folders.hpp"
 #include "server/config/zookeeper_unit.hpp"
+#include "tools/migration/plan/service_mounts.hpp"
 #include "tools/migration/plan/unit_commands.hpp"
 
 namespace troupe::migration {
@@ -81,7 +81,7 @@ struct service_flags {
 /// The service of the .deb and the RPM.
 struct packaged_service {
   actors::service_user user{};
-  actors::service_sandbox sandbox{};
+  service_mounts sandbox{};  ///< empty unless `is_startable`
   service_flags flags{};
   std::filesystem::path data_dir{};  ///< as the service's present configuration names it
   bool bootstraps = false;           ///< with that configuration, a node without data serves an empty tree

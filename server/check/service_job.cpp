@@ -1,0 +1,174 @@
+#include "server/check/service_job.hpp"
+
+#include <spdlog/fmt/fmt.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include "base/bundle.hpp"
+#include "base/programs.hpp"
+#include "base/secret_file.hpp"
+#include "base/text.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+const std::filesystem::path runtime_units_folder = "/run/systemd/system";
+constexpr auto job_variable = "TROUPE_SERVICE_JOB";
+
+/// Follows the service's own lines. It removes whatever would act on the running node or on its files.
+constexpr auto job_settings = R"(
+[Service]
+Type=oneshot
+RemainAfterExit=no
+Restart=no
+RestartForceExitStatus=
+SuccessExitStatus=
+WatchdogSec=0
+TimeoutStopSec=1s
+PIDFile=
+RuntimeDirectoryPreserve=yes
+ExecCondition=
+ExecStartPre=
+ExecStart=
+ExecStartPost=
+ExecReload=
+ExecStop=
+ExecStopPost=
+)";
+
+std::string property_of_unit(const std::string& unit, const std::string& name) {
+  return secret_text(output_of_program({"systemctl", "show", "--value", "--property=" + name, unit}));
+}
+
+/// The other groups are left out, because they would start or stop other units.
+std::string service_group_of_unit() {
+  std::istringstream lines(output_of_program({"systemctl", "cat", "troupe.service"}));
+  std::string text;
+  bool is_in_group = false;
+  for (std::string line; std::getline(lines, line);) {
+    std::string word;
+    std::istringstream(line) >> word;
+    if (word.starts_with('[') && word.ends_with(']')) is_in_group = word == "[Service]";
+    if (is_in_group) text += line + "\n";
+  }
+  return text;
+}
+
+/// systemd expands % and $ after it has resolved the escapes.
+std::string exec_word(const std::string& word) {
+  std::string text;
+  for (const char letter : word) {
+    const auto escaped = fmt::format("\\x{:02x}", static_cast<unsigned char>(letter));
+    text += letter == '%' || letter == '$' ? escaped + escaped : escaped;
+  }
+  return '"' + text + '"';
+}
+
+/// A unit that exists for one job, and the folder with its files.
+class job_unit {
+ public:
+  job_unit() {
+    std::string name = "/run/troupe-check-XXXXXX";
+    // The service's user must reach the program in this folder.
+    if (::mkdtemp(name.data()) == nullptr || ::chmod(name.c_str(), 0711) != 0)
+      throw std::system_error(errno, std::generic_category(), "cannot create " + name);
+    folder_ = name;
+  }
+  ~job_unit() {
+    std::error_code ignored;
+    std::filesystem::remove(runtime_units_folder / name(), ignored);
+    std::filesystem::remove_all(folder_, ignored);
+  }
+  job_unit(const job_unit&) = delete;
+  job_unit& operator=(const job_unit&) = delete;
+
+  std::string name() const { return folder_.filename().string() + ".service"; }
+
+  void install(const service_job& job) {
+    auto text = "[Unit]\nDescription=Troupe's restart check\n" + service_group_of_unit() + job_settings;
+    text += fmt::format("Environment={}=1\nTimeoutStartSec={}s\n", job_variable, job.timeout_s);
+    text += "StandardInput=file:" + private_file("input", job.input) + "\n";
+    text += "StandardOutput=file:" + private_file("output", "") + "\n";
+    text += "StandardError=file:" + private_file("errors", "") + "\n";
+    for (const auto& one : job.folders) text += bind_line(one);
+    auto program = job.program;
+    if (program.empty()) {
+      const auto bundle = bundle_directory();
+      const auto place = folder_ / "troupe";
+      if (bundle.empty())
+        private_file("troupe", "");
+      else
+        std::filesystem::create_directory(place);
+      text += bind_line({bundle.empty() ? own_program() : bundle, place});
+      program = bundle.empty() ? place : place / own_program().lexically_relative(bundle);
+    }
+    text += "ExecStart=" + program.string() + " " + joined(job.arguments, " ", exec_word) + "\n";
+    // The copy keeps the mode, because the lines of a private drop-in may have secrets.
+    std::filesystem::copy_file(private_file("unit", text), runtime_units_folder / name());
+  }
+
+  std::string content_of(const std::string& file) const {
+    std::ostringstream text;
+    text << std::ifstream(folder_ / file, std::ios::binary).rdbuf();
+    return text.str();
+  }
+
+ private:
+  std::string private_file(const std::string& file, const std::string& content) const {
+    const auto path = folder_ / file;
+    std::ofstream stream(path, std::ios::binary);
+    std::filesystem::permissions(path, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
+    if (!(stream << content << std::flush)) throw std::runtime_error("cannot write " + path.string());
+    return path.string();
+  }
+
+  /// Through a link, the name of the source needs no quoting.
+  std::string bind_line(const bound_folder& bound) {
+    const auto link = folder_ / ("source-" + std::to_string(++links_));
+    std::filesystem::create_symlink(bound.source, link);
+    return fmt::format("{}={}:{}\n", bound.is_writable ? "BindPaths" : "BindReadOnlyPaths", link.string(),
+                       bound.target.string());
+  }
+
+  std::filesystem::path folder_;
+  int links_ = 0;
+};
+
+}  // namespace
+
+bool has_packaged_service() {
+  std::error_code ignored;
+  return std::filesystem::exists(runtime_units_folder, ignored) &&
+         property_of_unit("troupe.service", "LoadState") == "loaded";
+}
+
+std::optional<job_result> run_as_service(const service_job& job) {
+  if (!has_packaged_service())
+    throw std::runtime_error(
+        "systemd does not run, or troupe.service is missing or masked; `systemctl status troupe` shows which");
+  job_unit unit;
+  unit.install(job);
+  const bool has_succeeded = run_program({"systemctl", "--quiet", "start", unit.name()}).status == 0;
+  job_result result{0, unit.content_of("output"), unit.content_of("errors")};
+  if (has_succeeded) return result;
+  const auto outcome = property_of_unit(unit.name(), "Result");
+  result.exit_code = parse_integer<int>(property_of_unit(unit.name(), "ExecMainStatus")).value_or(0);
+  run_program({"systemctl", "--quiet", "reset-failed", unit.name()});
+  if (outcome == "timeout") return std::nullopt;
+  constexpr int first_code_of_systemd = 200;
+  if (outcome == "exit-code" && result.exit_code < first_code_of_systemd) return result;
+  throw std::runtime_error(
+      fmt::format("{}the check has failed with the settings of troupe.service (result {}, status {}); `journalctl -u "
+                  "{}` shows the cause",
+                  result.errors, outcome, result.exit_code, unit.name()));
+}
+
+bool is_service_job() { return std::getenv(job_variable) != nullptr; }
+
+}  // namespace troupe::actors
