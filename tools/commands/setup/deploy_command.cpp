@@ -242,6 +242,8 @@ class deploy_run {
     if (step.kind == step_kind::install_certificate) line += " --only-certificate";
     if (step.kind == step_kind::restart)
       line += step.is_forced ? " --restart=always --force-restart" : " --restart=always";
+    // A node in a loop of crashes may happen to run at this moment, with its former settings.
+    if (step.kind == step_kind::start) line += " --restart=if-needed --force-restart";
     if (!step.asks_peers || step.kind == step_kind::await_sync) line += " --no-peers";
     if (step.waits) line += " --wait";
     return run_on(one.host, apply_shell_line(line), limits(waits_of_step), archives_[step.machine]);

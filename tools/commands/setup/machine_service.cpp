@@ -102,6 +102,7 @@ std::string await_safe_stop(int id, int timeout_s, const std::function<void()>& 
   const auto deadline_ms = steady_clock_ms() + std::int64_t{timeout_s} * 1000;
   for (wait_notice notice;; std::this_thread::sleep_for(std::chrono::milliseconds(300))) {
     on_turn();
+    if (service_invocation().empty()) return {};  // The node has stopped by itself.
     auto why = obstacle();
     if (why.empty() || steady_clock_ms() > deadline_ms) return why;
     notice.print_if_due(why);
