@@ -77,6 +77,7 @@ class InPlaceTest(MachinesTest):
             self.assertIn(swap, output)
         self.machines.sh_everywhere(swap)
         self.assert_serving("zookeeper")
+        self.assertIn("nothing was changed", self.sh(WORKSTATION, "troupe deploy --dir=prod --yes", succeeds=False))
 
     def reboot(self, product):
         for node in self.machines.nodes:
@@ -93,26 +94,42 @@ class InPlaceTest(MachinesTest):
                 text = text.replace("[troupe]\n", f"[troupe]\n{key} = {value}\n")
         self.machines.write(node, NODE_CONF, text)
 
-    def restart_nodes(self, settings=None):
-        restart = self.lines_of("Nodes without troupe init", "production.md")[-1]
+    def restart_nodes(self):
         for node in self.machines.nodes:
-            self.set_keys(node, settings or {})
-            self.sh(node, restart.replace("=ID", f"={node}"))
+            self.sh(node, f"troupe status --safe-to-stop={node} --wait && systemctl restart troupe")
             self.machines.wait_for_all()
         self.assert_locks_kept()
 
+    def adopt(self):
+        def running():
+            return [(self.machines.unit_property(node, "troupe", "MainPID"), self.sh(node, "troupe node --config-file=/etc/troupe/node.conf --print-config"))
+                    for node in self.machines.nodes]
+
+        before = running()
+        line, = self.lines_of("Adopt a running ensemble", "production.md")
+        self.sh(WORKSTATION, line.replace("zoo1 zoo2 zoo3", " ".join(self.machines.hosts[node] for node in self.machines.nodes)))
+        self.assertIn("Nothing to do", self.sh(WORKSTATION, "troupe deploy --dir=prod"))
+        self.assertEqual(running(), before)
+        self.sh(1, "install -d -o troupe -g troupe /backups/prod")
+
+    def follow_recipe(self, heading, blocks=slice(None), further_lines=""):
+        """Puts the section's settings into common.conf, and deploys them."""
+        recipe = Runbook("production.md", heading, None, {})
+        lines = "".join(recipe.blocks("ini")[blocks]) + further_lines
+        file = self.machines.home / "prod/common.conf"
+        text = file.read_text()
+        for key in re.findall(r"(?m)^[\w-]+", lines) + re.findall(r"Delete the line `([\w-]+)", recipe.text):
+            text = re.sub(rf"(?m)^{key} *=.*\n", "", text)
+        file.write_text(text + lines)
+        print(self.sh(WORKSTATION, "troupe deploy --dir=prod --yes"), flush=True)
+        self.assert_locks_kept()
+
     def follow_checklist(self):
-        create_secret, install_secret, _ = self.lines_of("Nodes without troupe init", "production.md")
-        self.sh(WORKSTATION, create_secret)
-        for node, host in self.machines.hosts.items():
-            self.sh(WORKSTATION, f"ssh {host} 'cat > peer-secret' < peer-secret")
-            self.sh(node, install_secret)
-        memory = Runbook("production.md", "Checklist", None, {}).settings("memory")
-        self.restart_nodes({**Runbook("production.md", "Nodes without troupe init", None, {}).settings(), **memory})
-        self.restart_nodes({"peer-secret-required": None})
+        self.adopt()
+        self.follow_recipe("A peer secret, metrics and backups", further_lines=Runbook("production.md", "Checklist", None, {}).quoted("memory = ") + "\n")
         self.assert_checklist_holds()
         drill, = self.lines_of("Restore drills", "backup.md")
-        self.assertIn("This is a drill", self.sh(1, drill.replace("/var/lib/troupe", "/var/lib/drill")))
+        self.assertIn("This is a drill", self.sh(1, drill.replace("/var/lib/troupe", "/var/lib/drill").replace("=/backups", "=/backups/prod --key-file=/etc/troupe/backup.key")))
 
     def assert_checklist_holds(self):
         for node, host in self.machines.hosts.items():

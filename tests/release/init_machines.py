@@ -135,7 +135,7 @@ class WalkThrough(MachinesTest):
         self.check_the_lock()
         self.on("admin", "mv prod lost")
         self.follow("Rebuild a lost directory")
-        self.on("admin", "troupe init --dir=prod --rotate-ca=finish > /dev/null && troupe deploy --dir=prod --yes --restart --allow-downtime")
+        self.on("admin", "cp lost/ca.key prod")
         self.add_two_machines_at_once()
         self.check_the_lock()
         self.assertEqual(list(self.remaining), [], "the test does not follow these sections")
@@ -453,8 +453,8 @@ class WalkThrough(MachinesTest):
     def add_two_machines_at_once(self):
         self.sh(self.number("monitor"), "useradd --system --uid 920 --user-group troupe && dpkg --install /share/troupe_1.deb")
         self.erase("zoo4")
-        self.on("admin", "troupe init --dir=prod zoo4 monitor && troupe deploy --dir=prod --yes")
-        self.assertRegex(self.sh(1, "troupe member list --config-file=/etc/troupe/node.conf"), r"4 +voter +zoo4:2681\n5 +voter +monitor:2681")
+        self.on("admin", "troupe init --dir=prod zoo4 && echo '5 monitor observer' >> prod/members && troupe deploy --dir=prod --yes")
+        self.assertRegex(self.sh(1, "troupe member list --config-file=/etc/troupe/node.conf"), r"4 +voter +zoo4:2681\n5 +observer +monitor:2681")
 
     def upgrade(self):
         make_next_package(self.machines.share / "troupe_2.deb", changes_node_conf=True)

@@ -139,7 +139,11 @@ class deploy_planner {
       plan_.steps.push_back({step_kind::await_sync, index});
       has_repaired_member_ = true;
     }
-    if (joins(one) && !request_.is_transition)
+    if (!joins(one) || request_.is_transition) return;
+    // The earlier steps have given the members a list with this node.
+    if (request_.follows_files)
+      plan_.steps.push_back({step_kind::await_sync, index});
+    else
       plan_.steps.push_back({.kind = step_kind::add_member, .machine = index, .through = *serving_});
   }
 

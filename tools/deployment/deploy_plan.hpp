@@ -22,6 +22,7 @@ struct deploy_request {
   bool restarts_all = false;
   bool skips_peers = false;
   bool is_transition = false;  ///< the first of two rounds; see transition.hpp
+  bool follows_files = false;  ///< the nodes have `members-from-file`, so the ensemble adds a new member by itself
 };
 
 enum class step_kind { install_certificate, reload, restart, start, add_member, await_sync };

@@ -70,6 +70,8 @@ TEST_CASE_FIXTURE(serving_ensemble, "new machines are added last, through a node
   add(5);
   CHECK(steps() == "start 1, reload 2, reload 3, start 4 at once, add 4, start 5 at once, add 5");
   CHECK(plan().steps.back().through == 1);
+  request.follows_files = true;
+  CHECK(plan().steps.back().kind == step_kind::await_sync);
 }
 
 TEST_CASE_FIXTURE(serving_ensemble, "a new machine does not take the id of a member elsewhere") {

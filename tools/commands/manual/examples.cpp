@@ -19,6 +19,7 @@ constexpr auto help_examples = std::to_array<help_example>({
     {"Find out why requests were slow", "troupe why --slow"},
     {"Show the busiest clients and paths of this machine's node", "troupe top --config-file=/etc/troupe/node.conf"},
     {"Write the files of a new ensemble", "troupe init --dir=prod zoo1 zoo2 zoo3"},
+    {"Take over a migrated ensemble", "troupe init --dir=prod --adopt zoo1 zoo2 zoo3"},
     {"Add a machine", "troupe init --dir=prod zoo4"},
     {"Turn on backups", "troupe init --dir=prod --repository=/backups"},
     {"Give a machine further names", "troupe init --dir=prod zoo1=zoo1.example.org,zk.example.org"},

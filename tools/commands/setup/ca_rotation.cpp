@@ -11,9 +11,8 @@ namespace {
 const std::string former_keys_folder = "former-ca";
 
 /// A second rotation may begin before the first has finished, so each key has its own file.
-void keep_former_key(const std::filesystem::path& directory) {
+void keep_former_key(const std::filesystem::path& directory, const std::string& key) {
   constexpr std::size_t name_digits = 12;
-  const auto key = content_if_present(directory / "ca.key");
   if (key.empty()) return;
   ensure_directory(directory / former_keys_folder, private_directory_mode);
   write_file(directory / former_keys_folder / (checksum_of(key).substr(0, name_digits) + ".key"), key, secret_mode);
@@ -37,11 +36,27 @@ std::vector<std::filesystem::path> ca_key_files(const std::filesystem::path& dir
   return files;
 }
 
+void sort_ca_keys(const std::filesystem::path& directory) {
+  std::vector<std::string> keys;
+  for (const auto& file : ca_key_files(directory)) keys.push_back(content_if_present(file));
+  for (const auto& folder : {directory, directory / "next-ca"}) {
+    const auto certificate = content_if_present(folder / "ca.pem");
+    const auto present = content_if_present(folder / "ca.key");
+    if (is_key_of_ca({folder, certificate, present})) continue;
+    keep_former_key(directory, present);
+    std::filesystem::remove(folder / "ca.key");
+    for (const auto& key : keys)
+      if (is_key_of_ca({folder, certificate, key})) write_file(folder / "ca.key", key, secret_mode);
+  }
+}
+
 std::string rotate_ca(const std::filesystem::path& directory, const std::string& step) {
   const auto next_folder = directory / "next-ca";
   const auto trusted_file = directory / "ca.pem";
   const bool has_next = std::filesystem::exists(next_folder / "ca.key");
   if (step == "trust") {
+    // Another copy has begun a rotation, or the key was lost.
+    if (!has_next) std::filesystem::remove_all(next_folder);
     ensure_directory(next_folder, private_directory_mode);
     const auto next = read_or_create_ca(next_folder);
     write_file(trusted_file, trusted_except(directory, next.certificate) + next.certificate, public_mode);
@@ -50,7 +65,7 @@ std::string rotate_ca(const std::filesystem::path& directory, const std::string&
   if (step == "switch") {
     if (!has_next) throw usage_error("--rotate-ca=switch: no new CA is waiting; begin with --rotate-ca=trust");
     const auto next = read_ca(next_folder);
-    keep_former_key(directory);
+    keep_former_key(directory, content_if_present(directory / "ca.key"));
     write_file(trusted_file, next.certificate + trusted_except(directory, next.certificate), public_mode);
     write_file(directory / "ca.key", next.key, secret_mode);
     std::filesystem::remove_all(next_folder);

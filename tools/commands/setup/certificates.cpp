@@ -235,10 +235,16 @@ ca_files read_or_create_ca(const std::filesystem::path& directory) {
   return read_ca(directory);
 }
 
+bool is_key_of_ca(const ca_files& ca) {
+  const auto found = signer_of(ca);
+  const bool matches = found.own && found.key && X509_check_private_key(found.own.get(), found.key.get()) == 1;
+  ERR_clear_error();
+  return matches;
+}
+
 ca_files read_ca(const std::filesystem::path& directory) {
   ca_files ca{directory, read_pem(directory / "ca.pem"), read_pem(directory / "ca.key")};
-  const auto found = signer_of(ca);
-  if (!found.own || !found.key || X509_check_private_key(found.own.get(), found.key.get()) != 1)
+  if (!is_key_of_ca(ca))
     throw usage_error(directory.string() +
                       ": ca.pem and ca.key are not a matching CA certificate and key; restore them, or create a new CA "
                       "in another --dir");

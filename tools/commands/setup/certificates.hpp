@@ -65,6 +65,9 @@ std::string common_name(const std::string& name);
 /// Throws usage_error if a certificate cannot have this validity.
 void check_days(const std::string& command, int days);
 
+/// Whether the key belongs to the first certificate.
+bool is_key_of_ca(const ca_files&);
+
 /// Throws usage_error if the directory has no CA.
 ca_files read_ca(const std::filesystem::path& directory);
 

@@ -268,12 +268,14 @@ class deploy_run {
   std::vector<std::string> archives_;  ///< packed early, so that each machine installs the files that it has checked
 };
 
-int deploy_command(const deploy_options& options) {
+int deploy_command(deploy_options options) {
   const auto& directory = options.directory;
   if (directory.empty() || !std::filesystem::exists(directory / members_file))
     throw usage_error("--dir=" + directory.string() + " is not a directory of `troupe init`: it has no file `members`");
   const directory_lock lock(directory);
-  return deploy_run(options, plan_in_directory({.directory = directory})).run();
+  const auto plan = plan_in_directory({.directory = directory});
+  options.request.follows_files = plan.config.members_from_file;
+  return deploy_run(options, plan).run();
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_directory.hpp"
 #include "tools/commands/setup/issued_file.hpp"
+#include "tools/commands/setup/named_files.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/deployment/apply_plan.hpp"
 #include "tools/deployment/history.hpp"
@@ -40,6 +41,7 @@ std::map<std::string, std::string> state_files(const std::filesystem::path& dire
   if (!issued.empty()) files[issued_file] = issued;
   const auto index = joined(files, "\n", [](const auto& one) { return one.first; }) + "\n";
   files[state_index_file] = index;
+  files[state_sources_file] = joined(named_sources(directory, plan), "\n") + "\n";
   return files;
 }
 

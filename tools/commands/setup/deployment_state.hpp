@@ -4,6 +4,7 @@
 ///   .history            see tools/deployment/history.hpp
 ///   .deployment/NAME    a copy of DIR/NAME, for the files that no node needs and that have no private key
 ///   .deployment/index   the names of those files. `troupe apply` deletes nothing, so any other file there is outdated.
+///   .deployment/sources where the directory has the files that the settings name; see named_files.hpp
 
 #include <filesystem>
 #include <map>
@@ -14,6 +15,7 @@
 namespace troupe::tools::setup {
 
 inline const std::string state_index_file = "index";
+inline const std::string state_sources_file = "sources";
 
 /// The contents of the directory's files for `.deployment`, by name. `issued` is the text of the record of certificates.
 std::map<std::string, std::string> state_files(const std::filesystem::path& directory, const init_plan&,

@@ -9,6 +9,7 @@
 #include "server/config/secret_files.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/setup/adopt_command.hpp"
 #include "tools/commands/setup/ca_rotation.hpp"
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
@@ -24,6 +25,7 @@ struct init_options {
   init_request request;
   std::optional<int> days;
   std::string rotation_step;  ///< empty: none
+  bool adopts = false;
 };
 
 /// A later run only adds machines. Without this list, a misspelled host of an earlier run would stay a member unnoticed.
@@ -72,6 +74,7 @@ int init_command(const init_options& options) {
   const auto& directory = options.request.directory;
   if (options.days) check_days("init", *options.days);
   if (directory.empty()) throw usage_error("init: --dir is empty; name the directory for the files");
+  if (options.adopts) return adopt_command(directory, options.request.hosts);
   // An invalid request must not leave a directory behind.
   if (plan_in_directory(options.request).is_first_run && !options.rotation_step.empty())
     throw usage_error("--rotate-ca: " + directory.string() + " has no ensemble yet; give the --dir of your ensemble");
@@ -132,6 +135,11 @@ run_command add_init(CLI::App& app) {
                    "takes one step of replacing the CA: trust, switch or finish; deploy after each step")
       ->type_name("STEP")
       ->check(CLI::IsMember({"trust", "switch", "finish"}).description(""));
+  command
+      ->add_flag("--adopt", options->adopts,
+                 "reads the machines through ssh and sudo: takes over a running ensemble, updates an outdated copy\n"
+                 "of the directory, or rebuilds a lost one; without HOST, it reads the directory's machines")
+      ->excludes("--repository", "--set", "--days", "--rotate-ca");
   command
       ->add_option("host", request.hosts,
                    "host names or IP addresses by which clients and nodes reach the machines;\n"

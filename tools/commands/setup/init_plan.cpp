@@ -32,23 +32,6 @@ const std::string backup_key_file = "backup.key";
 
 // ---- machines
 
-/// A host becomes a part of paths, certificates and shell commands, so only the characters of host names are allowed.
-std::string checked_host(const std::string& given, const std::string& place) {
-  auto host = lower_case(given);
-  const bool is_name = !host.empty() && host.front() != '-' && host.front() != '.' && !host.ends_with("..") &&
-                       host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_") == std::string::npos;
-  if (!is_name && !is_ip_address(host))
-    throw usage_error(place + ": '" + printable(given) +
-                      "' is not a host name or IP address: give each machine separately, without a port or a user");
-  if (host == administrator || host == application)
-    throw usage_error(place + ": '" + host +
-                      "' is reserved for a client's certificate: give the machine's full name or its IP address");
-  if (host == "observer" || host == "voter" || host == "participant")
-    throw usage_error(place + ": '" + host +
-                      "' is a role; write it after the host in the file `members`, as in `4 zoo4 observer`");
-  return host;
-}
-
 bool has_host(const std::vector<machine>& machines, const std::string& host) {
   return std::ranges::count(machines, host, &machine::host) != 0;
 }
@@ -387,6 +370,22 @@ std::string with_final_newline(std::string text) {
 
 }  // namespace
 
+std::string checked_host(const std::string& given, const std::string& place) {
+  auto host = lower_case(given);
+  const bool is_name = !host.empty() && host.front() != '-' && host.front() != '.' && !host.ends_with("..") &&
+                       host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_") == std::string::npos;
+  if (!is_name && !is_ip_address(host))
+    throw usage_error(place + ": '" + printable(given) +
+                      "' is not a host name or IP address: give each machine separately, without a port or a user");
+  if (host == administrator || host == application)
+    throw usage_error(place + ": '" + host +
+                      "' is reserved for a client's certificate: give the machine's full name or its IP address");
+  if (host == "observer" || host == "voter" || host == "participant")
+    throw usage_error(place + ": '" + host +
+                      "' is a role; write it after the host in the file `members`, as in `4 zoo4 observer`");
+  return host;
+}
+
 std::string member_line(const machine& one) {
   const auto& member = one.member;
   auto line = std::to_string(one.id) + " " + one.host + (member.observer ? " observer" : "");
@@ -408,9 +407,15 @@ std::string member_add_options(const member_config& member) {
   return options;
 }
 
-bool lists_member(const std::filesystem::path& directory, const std::string& host) {
+std::vector<std::string> listed_hosts(const std::filesystem::path& directory) {
   const auto file = directory / members_file;
-  return has_host(listed_machines(plain_text(content_if_present(file)), file), host);
+  std::vector<std::string> hosts;
+  for (const auto& one : listed_machines(plain_text(content_if_present(file)), file)) hosts.push_back(one.host);
+  return hosts;
+}
+
+bool lists_member(const std::filesystem::path& directory, const std::string& host) {
+  return std::ranges::count(listed_hosts(directory), host) != 0;
 }
 
 init_plan plan_init(const init_request& request, const earlier_run& earlier) {

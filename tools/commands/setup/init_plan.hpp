@@ -79,11 +79,18 @@ struct init_plan {
   node_config config;          ///< of the first machine
 };
 
+/// A host becomes a part of paths, certificates and shell commands, so only the characters of host names are allowed.
+/// Returns it in lower case. `place` begins the message of the usage_error.
+std::string checked_host(const std::string& given, const std::string& place);
+
 /// The line of the file `members` for this machine, without a newline. It needs `id`, `host` and `member`.
 std::string member_line(const machine&);
 
 /// The options with which `troupe member add` adds this member, each after a blank, quoted for a shell.
 std::string member_add_options(const member_config&);
+
+/// The hosts in the file `members` of this directory, which may be missing. Throws usage_error.
+std::vector<std::string> listed_hosts(const std::filesystem::path& directory);
 
 /// Whether the file `members` of this directory lists the host. Throws usage_error.
 bool lists_member(const std::filesystem::path& directory, const std::string& host);

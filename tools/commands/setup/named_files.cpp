@@ -102,4 +102,12 @@ std::map<std::string, std::string> named_files_of(const std::filesystem::path& d
   return files;
 }
 
+std::set<std::string> named_sources(const std::filesystem::path& directory, const init_plan& plan) {
+  std::set<std::string> paths;
+  for (const auto& one : plan.machines)
+    for (const auto& [name, source] : sources_for(directory, plan, one))
+      if (directory / source != one.directory / name) paths.insert(source.string());
+  return paths;
+}
+
 }  // namespace troupe::tools::setup

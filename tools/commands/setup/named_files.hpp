@@ -22,4 +22,7 @@ std::set<std::string> files_read_by(const node_config&, const std::function<std:
 std::map<std::string, std::string> named_files_of(const std::filesystem::path& directory, const init_plan&,
                                                   const machine&);
 
+/// Where the directory has the files of `named_files_of` for all machines, relative to it.
+std::set<std::string> named_sources(const std::filesystem::path& directory, const init_plan&);
+
 }  // namespace troupe::tools::setup

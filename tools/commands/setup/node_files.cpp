@@ -134,7 +134,9 @@ class update_planner {
                         (need.reason.empty() ? "" : ", although it " + need.reason) +
                         ". Put the key back, or replace the CA: begin with `troupe init --dir=" +
                         status::shell_word(directory_.string()) + " --rotate-ca=trust`";
-      if (request_.of_all || (need.is_urgent && use != usage::client)) throw usage_error(text);
+      // A machine that was dead during a rebuild has an empty folder, and must not block the replacement of the CA.
+      const bool is_unread = !std::filesystem::exists(file) && std::filesystem::exists(file.parent_path());
+      if (request_.of_all || (need.is_urgent && use != usage::client && !is_unread)) throw usage_error(text);
       update_.warnings.push_back(text);
       return std::nullopt;
     }

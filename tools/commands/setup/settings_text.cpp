@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <sstream>
+#include <utility>
 
 #include "base/nesting.hpp"
 #include "base/plain_text.hpp"
@@ -52,7 +53,7 @@ std::vector<settings_entry> settings_in(const std::string& text) {
   content.resize(lines.size());
   std::map<std::size_t, std::string> keys;  // by the index of the first line
   for (const auto& [key, places] : find_keys(plain).lines)
-    keys[static_cast<std::size_t>(places.front() - 1)] = key.find('.') == std::string::npos ? "troupe." + key : key;
+    keys[static_cast<std::size_t>(places.front()) - 1] = key.find('.') == std::string::npos ? "troupe." + key : key;
 
   std::vector<settings_entry> entries;
   std::string comments;
@@ -90,12 +91,23 @@ std::string without_keys(const std::string& text, const std::set<std::string>& k
   return joined(lines, "");
 }
 
+std::string with_entries(std::string text, const std::vector<settings_entry>& entries) {
+  std::string header;
+  for (const auto& line : settings_lines(plain_syntax(text)))
+    if (first_character(line) == '[') header = line.substr(line.find('['), line.find(']') + 1 - line.find('['));
+  for (const auto& entry : entries) {
+    const auto needed = "[" + entry.key.substr(0, entry.key.find('.')) + "]";
+    if (std::exchange(header, needed) != needed) text += needed + "\n";
+    text += entry.comments + entry.text;
+  }
+  return text;
+}
+
 std::string overridden(const std::string& base, const std::string& own) {
   const auto entries = settings_in(own);
-  if (entries.empty()) return base;
   std::set<std::string> keys;
   for (const auto& entry : entries) keys.insert(entry.key);
-  return without_keys(base, keys) + "\n" + settings_text(entries);
+  return with_entries(without_keys(base, keys), entries);
 }
 
 }  // namespace troupe::tools::setup

@@ -27,6 +27,9 @@ std::string settings_text(const std::vector<settings_entry>&);
 /// `keys`: GROUP.KEY.
 std::string without_keys(const std::string& text, const std::set<std::string>& keys);
 
+/// Appends the entries, each under a header of its group.
+std::string with_entries(std::string text, const std::vector<settings_entry>&);
+
 /// `base` with the entries of `own` in the place of those with the same keys.
 std::string overridden(const std::string& base, const std::string& own);
 

@@ -1,0 +1,304 @@
+#include "tools/commands/setup/adopt_command.hpp"
+
+#include <algorithm>
+#include <iostream>
+
+#include "base/clock.hpp"
+#include "base/printable.hpp"
+#include "base/programs.hpp"
+#include "base/text.hpp"
+#include "cluster/status/commands.hpp"
+#include "tools/commands/commands.hpp"
+#include "tools/commands/node/ensemble_directory.hpp"
+#include "tools/commands/setup/adopted_directory.hpp"
+#include "tools/commands/setup/ca_rotation.hpp"
+#include "tools/commands/setup/deployment_state.hpp"
+#include "tools/commands/setup/directory_merge.hpp"
+#include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/init_directory.hpp"
+#include "tools/commands/setup/machine_files.hpp"
+#include "tools/commands/setup/node_files.hpp"
+#include "tools/commands/setup/remote_machine.hpp"
+#include "tools/deployment/machine_report.hpp"
+
+namespace troupe::tools::setup {
+
+namespace {
+
+const std::string adopting_folder = ".adopting";
+constexpr ssh_limits adoption_limits{.timeout_s = 60, .total_s = 330};
+
+/// Unpacks the machine's /etc/troupe into the folder.
+void fetch_installed_files(const std::string& host, const std::filesystem::path& folder) {
+  constexpr std::size_t max_bytes = std::size_t{64} << 20;
+  const std::string marker = "files of troupe:\n";
+  // sudo may record its output, so tar writes the secrets to a private file in memory.
+  const auto line =
+      "sh -c 'folder=$(mktemp -d -p /dev/shm troupe.XXXXXXXXXX) || exit; trap \"rm -rf $folder\" EXIT; "
+      "trap exit HUP INT PIPE TERM; touch $folder/files && sudo tar -cf $folder/files -C /etc/troupe . && "
+      "echo files of troupe: && head -c " +
+      std::to_string(max_bytes) + " $folder/files'";
+  const auto result = run_on(host, line, adoption_limits);
+  const auto begin = result.output.find(marker);
+  if (result.status != 0 || begin == std::string::npos)
+    throw std::runtime_error(ssh_failure(host, {result.status, result.output.substr(0, begin)}) +
+                             ". If that machine is dead, name only the others\nnothing was changed");
+  const auto archive = result.output.substr(begin + marker.size());
+  if (archive.size() >= max_bytes)
+    throw usage_error(host +
+                      ": /etc/troupe has more than 64 MiB; move the files that the node does not need elsewhere");
+  ensure_directory(folder, private_directory_mode);
+  output_of_program({"tar", "-xmf", "-", "--no-same-owner", "-C", folder.string()}, archive);
+}
+
+machine_copy read_machine_copy(const std::string& host, const std::filesystem::path& folder) {
+  machine_copy copy{.host = host};
+  // A link stays on its machine, because a job may renew the file that it names.
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder))
+    if (!entry.is_symlink() && entry.is_regular_file())
+      copy.files[entry.path().lexically_relative(folder).string()] = content_if_present(entry.path());
+  copy.state = read_state(folder);
+  copy.history = read_history(folder);
+  if (const auto record = read_record(folder)) copy.deployed = record->files;
+  return copy;
+}
+
+bool is_empty_but_for(const std::filesystem::path& directory, const std::set<std::filesystem::path>& names) {
+  return std::ranges::all_of(std::filesystem::directory_iterator(directory),
+                             [&](const auto& entry) { return names.contains(entry.path().filename()); });
+}
+
+class adopt_run {
+ public:
+  adopt_run(const std::filesystem::path& directory, const std::vector<std::string>& hosts)
+      : directory_(directory), word_(status::shell_word(directory.string())), fetched_(directory / adopting_folder) {
+    for (const auto& host : hosts) {
+      fetch_installed_files(host, fetched_.path() / host);
+      copies_.push_back(read_machine_copy(host, fetched_.path() / host));
+    }
+    adopted_ = adopt_machines(copies_);
+  }
+
+  void run() {
+    if (std::ranges::none_of(copies_, &machine_copy::is_deployed))
+      take_over();
+    else
+      catch_up();
+    for (const auto& note : adopted_.notes) std::cout << note << "\n";
+    print_missing_keys();
+  }
+
+ private:
+  std::string host_names() const { return joined(copies_, ", ", &machine_copy::host); }
+  std::string path_of(const std::string& name) const { return printable((directory_ / name).string()); }
+
+  static void put(const std::filesystem::path& file, const std::string& content, mode_t mode = secret_mode) {
+    ensure_directory(file.parent_path(), private_directory_mode);
+    write_file(file, content, mode);
+  }
+
+  void merge_all_records(const std::filesystem::path& into) const {
+    for (const auto& copy : copies_)
+      if (deployment::knows_history(adopted_.history, copy.history)) merge_records(into, fetched_.path() / copy.host);
+  }
+
+  // ---- an ensemble that no directory has deployed
+
+  /// Until all machines have accepted the files, they are in a scratch folder, so that a refusal leaves nothing behind.
+  void take_over() {
+    if (!is_empty_but_for(directory_, {adopting_folder, "lock"}))
+      throw usage_error("no directory has written the node.conf of " + host_names() + ", and " + directory_.string() +
+                        " is not empty; give a new --dir. If you have the CA's ca.key, copy it there afterwards");
+    const auto made = fetched_.path() / ".directory";
+    for (const auto* files : {&adopted_.sources, &adopted_.generated})
+      for (const auto& [name, content] : *files) put(made / name, content);
+    // A machine that has returned to ZooKeeper, and was migrated again, still has its records.
+    merge_all_records(made);
+    const auto plan = plan_in_directory({.directory = made});
+    const auto update = plan_update(made, plan, {});
+    std::map<std::string, std::string> archives;
+    for (const auto& one : plan.machines) archives[one.host] = node_archive(made, update.nodes.at(one.host));
+    for (const auto& [host, archive] : archives) require_acceptance(host, archive);
+    write_update(made, update);
+    for (const auto& entry : std::filesystem::directory_iterator(made))
+      if (entry.path().filename() != "lock")
+        std::filesystem::rename(entry.path(), directory_ / entry.path().filename());
+
+    for (const auto& [host, archive] : archives) {
+      const auto result = run_on(host, apply_shell_line(apply_options), adoption_limits, archive);
+      if (result.status == 0) continue;
+      throw std::runtime_error(ssh_failure(host, result) + "\n" + directory_.string() +
+                               " is complete. Correct the cause, and run `troupe deploy --dir=" + word_ + "`");
+    }
+    std::cout << "Adopted " << host_names() << ". No setting has changed, and no node has restarted.\n"
+              << "From now on, edit " << path_of(settings_file) << " and run `troupe deploy --dir=" << word_
+              << "`. Do not edit the files on the machines.\n"
+              << "Keep that directory secret, and keep a copy of it.\n";
+    for (const auto& [name, content] : adopted_.sources) {
+      if (name == settings_file || name == members_file || name == served_file) continue;
+      const bool has_settings = std::filesystem::path(name).parent_path() == machines_folder;
+      std::cout << path_of(name)
+                << (has_settings ? " has the settings in which that machine differs.\n"
+                                 : " is deployed from here too.\n");
+    }
+  }
+
+  static void require_acceptance(const std::string& host, const std::string& archive) {
+    const auto result =
+        run_on(host, apply_shell_line(apply_options + std::string(" --dry-run --json")), adoption_limits, archive);
+    const auto report = deployment::parse_report(result.output);
+    if (!report) throw std::runtime_error(ssh_failure(host, result) + "\nnothing was changed");
+    if (!report->is_running)
+      throw usage_error(
+          host +
+          ": the service troupe does not run; start it, or finish the migration of that machine\nnothing was changed");
+    if (!report->errors.empty())
+      throw usage_error(host + ": " + joined(report->errors, "\n") + "\nnothing was changed");
+  }
+
+  // ---- an outdated or lost directory
+
+  void catch_up() {
+    const bool is_complete =
+        std::filesystem::exists(directory_ / members_file) && std::filesystem::exists(directory_ / settings_file);
+    const auto history = read_history(directory_);
+    if (is_complete && !history.empty() && deployment::knows_history(history, adopted_.history)) {
+      merge_all_records(directory_);
+      std::cout << directory_.string() << " already knows the last deployment of " << host_names() << ".\n";
+      return;
+    }
+    const bool is_related = std::ranges::find_first_of(history, adopted_.history) != history.end();
+    if (is_complete && !is_related &&
+        std::ranges::none_of(adopted_.hosts, [&](const auto& one) { return lists_member(directory_, one.second); }))
+      throw usage_error(directory_.string() + " belongs to another ensemble than " + host_names() +
+                        "; give a new --dir");
+    merge_sources(is_complete ? common_base() : std::nullopt);
+    for (const auto& [name, content] : adopted_.generated) put(directory_ / name, content);
+    keep_programs_executable();
+    sort_ca_keys(directory_);
+    merge_all_records(directory_);
+    std::cout << directory_.string() << " now has the last deployment of " << host_names() << ".\n";
+    for (const auto& host : listed_hosts(directory_)) {
+      if (std::ranges::any_of(adopted_.hosts, [&](const auto& one) { return one.second == host; })) continue;
+      ensure_directory(directory_ / "nodes" / host, private_directory_mode);
+      std::cout << "The files of " << host
+                << " were not read, so check `troupe deploy --dry-run` before you deploy to it.\n";
+    }
+  }
+
+  /// The sources of the last deployment of this copy. Nothing if it has since written nodes' files that no machine got.
+  std::optional<file_contents> common_base() const try {
+    std::vector<machine_copy> folders;
+    for (const auto& entry : std::filesystem::directory_iterator(directory_ / "nodes"))
+      if (entry.is_directory()) folders.push_back(read_machine_copy(entry.path().filename().string(), entry.path()));
+    if (std::ranges::all_of(folders, [](const auto& one) { return one.state.empty(); })) return std::nullopt;
+    auto base = adopt_machines(folders);
+    if (!deployment::knows_history(adopted_.history, base.history)) return std::nullopt;
+    return std::move(base.sources);
+  } catch (const std::exception&) {
+    return std::nullopt;  // Without a base, each file that differs is set aside.
+  }
+
+  /// The files of the deployment, and those that it may have deleted.
+  std::set<std::string> names_to_merge() const {
+    std::set<std::string> names{days_file, served_file, "next-ca/ca.pem"};
+    for (const auto& [name, content] : adopted_.sources) names.insert(name);
+    std::error_code missing;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(directory_ / machines_folder, missing))
+      if (entry.is_regular_file()) names.insert(entry.path().lexically_relative(directory_).string());
+    std::erase_if(names, [&](const auto& name) { return adopted_.unknown.contains(name); });
+    return names;
+  }
+
+  void merge_sources(const std::optional<file_contents>& base) const {
+    const auto version_in = [](const file_contents& files, const std::string& name) {
+      return files.contains(name) ? file_version(files.at(name)) : std::nullopt;
+    };
+    const auto aside = "before-adopt/" + utc_text(system_clock_ms()) + "/";
+    for (const auto& name : names_to_merge()) {
+      const auto file = directory_ / name;
+      file_versions versions{.deployed = version_in(adopted_.sources, name)};
+      if (std::filesystem::exists(file)) versions.own = content_if_present(file);
+      if (base) versions.base = version_in(*base, name);
+      // An edit in nodes/HOST has replaced its own base.
+      versions.is_base_known = base && !name.starts_with("nodes/");
+      versions.has_settings = name == settings_file || std::filesystem::path(name).parent_path() == machines_folder;
+      const auto merged = merge_file(versions);
+      if (merged.keeps_edit) std::cout << path_of(name) << " keeps your edit, which is not deployed yet.\n";
+      if (merged.drops_edit && versions.own) {
+        put(directory_ / (aside + name), *versions.own);
+        std::cout << path_of(name) << " was replaced. Compare it with " << path_of(aside + name)
+                  << ", and repeat any edit that you still want.\n";
+      }
+      if (merged.content == versions.own) continue;
+      if (merged.content)
+        put(file, *merged.content, name == "ca.pem" ? public_mode : secret_mode);
+      else
+        std::filesystem::remove(file);
+    }
+  }
+
+  /// A further file in nodes/HOST can be a command of the backup repository.
+  void keep_programs_executable() const {
+    using std::filesystem::perms;
+    for (const auto& copy : copies_) {
+      if (!adopted_.hosts.contains(copy.host)) continue;
+      for (const auto& [name, content] : copy.files) {
+        const auto source = "nodes/" + adopted_.hosts.at(copy.host) + "/" + name;
+        if (!adopted_.sources.contains(source)) continue;
+        const auto executable =
+            std::filesystem::status(fetched_.path() / copy.host / name).permissions() & perms::owner_exec;
+        std::filesystem::permissions(directory_ / source, executable, std::filesystem::perm_options::add);
+      }
+    }
+  }
+
+  void print_missing_keys() const {
+    const auto lacks_key = [&](const std::string& folder) {
+      return std::filesystem::exists(directory_ / folder / "ca.pem") &&
+             !std::filesystem::exists(directory_ / folder / "ca.key");
+    };
+    if (lacks_key("next-ca"))
+      std::cout << "A rotation of the CA is in progress, and " << path_of("next-ca/ca.key")
+                << " is missing. Take it from the copy that began the rotation, or repeat --rotate-ca=trust.\n";
+    if (!lacks_key("") || !plan_in_directory({.directory = directory_}).uses_ca) return;
+    std::cout << path_of("ca.key")
+              << " is missing, because no machine has the key of the CA. You can change settings and "
+              << "deploy,\nbut you cannot issue, renew or revoke a certificate. Take that file from another copy, or "
+                 "replace the CA:\n"
+              << "begin with `troupe init --dir=" << word_
+              << " --rotate-ca=trust`. Its step `switch` also issues a new admin.pem.\n";
+  }
+
+  /// The record of an earlier deployment would call the node.conf of a second migration an edit by hand.
+  static constexpr auto apply_options = " --overwrite --no-peers --timeout=60";
+
+  const std::filesystem::path& directory_;
+  std::string word_;  ///< the directory, quoted for a shell
+  scratch_folder fetched_;
+  std::vector<machine_copy> copies_;
+  adopted_directory adopted_;
+};
+
+}  // namespace
+
+int adopt_command(const std::filesystem::path& directory, std::vector<std::string> hosts) {
+  if (hosts.empty()) hosts = listed_hosts(directory);
+  if (hosts.empty())
+    throw usage_error("--adopt: name the machines, as in `troupe init --dir=prod --adopt zoo1 zoo2 zoo3`");
+  for (auto& host : hosts) host = checked_host(host, "--adopt");
+  for (const auto& host : hosts)
+    if (std::ranges::count(hosts, host) > 1) throw usage_error("--adopt: '" + host + "' is named twice");
+  const bool is_new = !std::filesystem::exists(directory);
+  ensure_directory(directory, private_directory_mode);
+  try {
+    const directory_lock lock(directory);
+    adopt_run(directory, hosts).run();
+  } catch (...) {
+    if (is_new && is_empty_but_for(directory, {"lock"})) std::filesystem::remove_all(directory);
+    throw;
+  }
+  return std::cout.flush() ? 0 : 1;
+}
+
+}  // namespace troupe::tools::setup
