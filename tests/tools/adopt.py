@@ -175,12 +175,12 @@ class Adopt(harness.CommandTest):
 
     def test_a_lost_directory_is_rebuilt_without_the_edits_of_a_machine(self):
         self.deploy_and_copy()
-        self.troupe("certs", "--dir=prod", "--revoke", "app")
+        self.troupe("certs", "--dir=prod", "--revoke", "app", "zoo3")
         self.troupe("init", "--dir=prod", "--rotate-ca=trust")
         self.deploy("prod")
         self.put("etc/zoo1/jaas.conf", "ann, bob, eve")
         self.assertIn("--rotate-ca=trust", self.adopt("new", *HOSTS))
-        for name in "common.conf", "members", "jaas.conf", "machines/zoo2.conf", "machines/zoo3/zk.keytab", "backup.key", "ca.crl", ".history":
+        for name in "common.conf", "members", "jaas.conf", "machines/zoo2.conf", "machines/zoo3/zk.keytab", "backup.key", "ca.crl", "issued.jsonl", ".history":
             self.assertEqual(self.text(f"new/{name}"), self.text(f"prod/{name}"), name)
         for step in "trust", "switch":
             self.troupe("init", "--dir=new", f"--rotate-ca={step}")
