@@ -283,8 +283,8 @@ class WalkThrough(MachinesTest):
     # ---- the lock
 
     def give_files_to_lock_holder(self):
-        """kazoo reads them again for each connection."""
-        for name in "ca.pem", "app.pem":
+        """kazoo reads them again for each connection. A rebuilt directory has no app.pem, so the holder then keeps its own."""
+        for name in {"ca.pem", "app.pem"} & set(self.on("admin", "ls prod").split()):
             (self.machines.home / "new.pem").write_text(self.on("admin", f"cat prod/{name}"))
             (self.machines.home / "new.pem").rename(self.machines.home / f"holder-{name}")
 

@@ -9,7 +9,7 @@
 
 namespace troupe::tools::deployment {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(issued_certificate, id, name, subject, key, after)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(issued_certificate, id, name, subject, key, after, is_found)
 
 issued_record issued_record::parse(const std::string& text) {
   issued_record record;
@@ -48,10 +48,13 @@ void issued_record::add(issued_certificate certificate) {
 
 void issued_record::revoke_name(const std::string& name, const std::string& id) { revocations_[name].insert(id); }
 
-/// A copy that has only found a certificate in a file takes it for new. So of two entries, the one that follows fewer revocations is right.
+/// The entry of the issuer is right. Of two assumptions, the one that lets more revocations cover the certificate is safe.
 void issued_record::merge_certificate(const issued_certificate& certificate) {
   auto& known = certificates_.try_emplace(certificate.id, certificate).first->second;
-  std::erase_if(known.after, [&](const std::string& id) { return !certificate.after.contains(id); });
+  if (known.is_found == certificate.is_found)
+    std::erase_if(known.after, [&](const std::string& id) { return !certificate.after.contains(id); });
+  else if (known.is_found)
+    known = certificate;
 }
 
 void issued_record::merge(const issued_record& other) {

@@ -18,6 +18,7 @@ struct issued_certificate {
   std::string subject{};
   std::string key{};              ///< a checksum of the public key
   std::set<std::string> after{};  ///< the ids of the earlier revocations of this name
+  bool is_found = false;          ///< in a file, by a copy that may not have issued it, so `after` is only assumed
 };
 
 class issued_record {

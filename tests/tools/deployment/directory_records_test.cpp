@@ -50,9 +50,17 @@ TEST_CASE("the revocation of a name covers what any copy has issued without know
     CHECK(revoked_ids(other) == "1 3 4");
   }
   SUBCASE("the revoking copy has later found the other certificate in a file") {
-    one.add({.id = "3", .name = "admin", .key = "c"});
+    one.add({.id = "3", .name = "admin", .key = "c", .is_found = true});
     one.merge(other);
     CHECK(revoked_ids(one) == "1 3");
+  }
+  SUBCASE("a rebuilt directory has found the new certificate before it knew of the revocation") {
+    issued_record rebuilt;
+    rebuilt.add({.id = "4", .name = "admin", .key = "d", .is_found = true});
+    one.merge(rebuilt);
+    rebuilt.merge(one);
+    CHECK(revoked_ids(one) == "1");
+    CHECK(rebuilt.text() == one.text());
   }
 }
 

@@ -24,7 +24,7 @@ namespace {
 /// Release 0.10 has kept the certificates themselves in this file.
 const std::string issued_pem_file = "issued.crt";
 
-deployment::issued_certificate entry_of(const X509& issued) {
+deployment::issued_certificate entry_of(const X509& issued, bool is_found = true) {
   constexpr std::size_t max_name_bytes = 256;  // 64 characters of UTF-8
   constexpr std::size_t key_digits = 32;
   std::string name(max_name_bytes + 1, '\0');
@@ -37,7 +37,8 @@ deployment::issued_certificate entry_of(const X509& issued) {
   return {.id = tls::certificate_id(issued).text(),
           .name = name,
           .subject = tls::identity_of(issued),
-          .key = checksum_of(key_bytes).substr(0, key_digits)};
+          .key = checksum_of(key_bytes).substr(0, key_digits),
+          .is_found = is_found};
 }
 
 std::optional<deployment::issued_certificate> entry_if_issued(const std::vector<tls::certificate_ptr>& cas,
@@ -68,7 +69,7 @@ issued_lock::issued_lock(const std::filesystem::path& directory) : held_lock(dir
 std::optional<deployment::issued_certificate> issued_entry(const std::string& pem) {
   const auto chain = parsed_certificates(pem);
   if (chain.empty()) return std::nullopt;
-  return entry_of(*chain.front());
+  return entry_of(*chain.front(), false);
 }
 
 std::optional<deployment::issued_certificate> issued_entry_of_file(const std::filesystem::path& directory,

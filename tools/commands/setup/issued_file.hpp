@@ -19,7 +19,7 @@ struct issued_lock : held_lock {
   explicit issued_lock(const std::filesystem::path& directory);
 };
 
-/// The entry for the first certificate in a PEM text. Nothing if the text has none.
+/// The entry for a certificate that this command has just issued. Nothing if the text has none.
 std::optional<deployment::issued_certificate> issued_entry(const std::string& pem);
 
 /// The entry for the first certificate in a key store, if a CA in DIR/ca.pem has issued it. Throws usage_error if the file is unreadable.
