@@ -109,6 +109,40 @@ class Adopt(harness.CommandTest):
                           *(f"machines/{host}/zk.keytab" for host in HOSTS)})
         self.assertEqual((self.dir / "prod").stat().st_mode & 0o777, 0o700)
 
+    def test_certificates_of_another_ca_stay_as_they_are(self):
+        self.set_up_by_hand()
+        self.troupe("certs", "--dir=company", "zoo1", "zoo2.example.org", "zoo3=*.example.org")
+        for host, file in zip(HOSTS, ("zoo1", "zoo2.example.org", "zoo3")):
+            self.put(f"etc/{host}/node.pem", self.text(f"company/{file}.pem"))
+            self.put(f"etc/{host}/ca.pem", self.text("company/ca.pem"))
+            tls = '[troupe]\nsecure-client-port = 2281\ntls-certificate = "node.pem"\ntls-ca = "ca.pem"\n'
+            self.put(f"etc/{host}/node.conf", self.text(f"etc/{host}/node.conf").replace("[troupe]\n", tls))
+        self.adopt("prod", *HOSTS)
+        self.assertEqual(self.text("etc/zoo1/node.pem"), self.text("company/zoo1.pem"))
+        self.assertNotIn("cannot be issued", self.troupe("deploy", "--dir=prod", "--dry-run"))
+        self.put("prod/members", self.text("prod/members").replace("1 zoo1", "1 zoo1 zk.example.com"))
+        self.assert_refused(self.run_troupe("deploy", "--dir=prod", "--dry-run"), "ca.key is missing", "lacks a name")
+
+    def test_a_machine_can_neither_read_nor_replace_the_private_files(self):
+        self.deploy_and_copy()
+        self.append("prod/common.conf", 'plugins = ["admin.pem", ".git/config"]')
+        self.put("prod/.git/config", "ours")
+        self.deploy("prod")
+        for name in "admin.pem", ".git":
+            self.assertFalse((self.dir / "etc/zoo1" / name).exists(), name)
+        for host in HOSTS:
+            for name in ".git/config", "admin.pem", "ca.key":
+                self.put(f"etc/{host}/{name}", "theirs")
+                self.append(f"etc/{host}/.deployment/sources", name)
+        self.adopt("copy")
+        self.assertFalse((self.dir / "copy/.git").exists())
+        self.assertEqual(self.text("copy/ca.key"), self.text("prod/ca.key"))
+        self.assertIn("PRIVATE KEY", self.text("copy/admin.pem"))
+        (self.dir / "etc/zoo1/.history").unlink()
+        (self.dir / "etc/zoo1/.history").symlink_to(self.dir / "prod/ca.key")
+        self.adopt("copy", "zoo1")
+        self.assertNotIn("PRIVATE", self.text("copy/.history"))
+
     def test_a_refusal_leaves_no_directory(self):
         self.set_up_by_hand()
         self.put("etc/twin/node.conf", self.text("etc/zoo2/node.conf"))
@@ -133,7 +167,9 @@ class Adopt(harness.CommandTest):
         self.deploy("prod", "zoo2")
         self.append("copy/common.conf", "; For the batch job.\nmax-outstanding = 900")
         self.put("copy/machines/zoo1/zk.keytab", "renewed")
-        self.assertNotIn("was replaced", self.adopt("copy"))
+        output = self.adopt("copy")
+        self.assertNotIn("was replaced", output)
+        self.assertEqual([host for host in HOSTS if f"{host} has missed that deployment" in output], ["zoo1", "zoo3"])
         self.assertEqual(self.text("copy/common.conf"), self.text("prod/common.conf") + "; For the batch job.\nmax-outstanding = 900\n")
         self.assertEqual((self.text("copy/jaas.conf"), self.text("copy/machines/zoo1/zk.keytab")), ("ann", "renewed"))
         self.assertFalse((self.dir / "copy/machines/zoo2.conf").exists())

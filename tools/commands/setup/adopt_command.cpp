@@ -49,11 +49,15 @@ void fetch_installed_files(const std::string& host, const std::filesystem::path&
                       ": /etc/troupe has more than 64 MiB; move the files that the node does not need elsewhere");
   ensure_directory(folder, private_directory_mode);
   output_of_program({"tar", "-xmf", "-", "--no-same-owner", "-C", folder.string()}, archive);
+  // A link stays on its machine, because a job may renew the file that it names. Here it would name a file of this computer.
+  std::vector<std::filesystem::path> special;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder))
+    if (entry.is_symlink() || (!entry.is_regular_file() && !entry.is_directory())) special.push_back(entry.path());
+  for (const auto& file : special) std::filesystem::remove(file);
 }
 
 machine_copy read_machine_copy(const std::string& host, const std::filesystem::path& folder) {
   machine_copy copy{.host = host};
-  // A link stays on its machine, because a job may renew the file that it names.
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder))
     if (!entry.is_symlink() && entry.is_regular_file())
       copy.files[entry.path().lexically_relative(folder).string()] = content_if_present(entry.path());
@@ -107,8 +111,8 @@ class adopt_run {
   /// Until all machines have accepted the files, they are in a scratch folder, so that a refusal leaves nothing behind.
   void take_over() {
     if (!is_empty_but_for(directory_, {adopting_folder, "lock"}))
-      throw usage_error("no directory has written the node.conf of " + host_names() + ", and " + directory_.string() +
-                        " is not empty; give a new --dir. If you have the CA's ca.key, copy it there afterwards");
+      throw usage_error(directory_.string() + " is not empty, and `troupe deploy` does not manage " + host_names() +
+                        " yet; give a new --dir. If you have the CA's ca.key, copy it there afterwards");
     const auto made = fetched_.path() / ".directory";
     for (const auto* files : {&adopted_.sources, &adopted_.generated})
       for (const auto& [name, content] : *files) put(made / name, content);
@@ -178,6 +182,12 @@ class adopt_run {
     sort_ca_keys(directory_);
     merge_all_records(directory_);
     std::cout << directory_.string() << " now has the last deployment of " << host_names() << ".\n";
+    for (const auto& copy : copies_) {
+      if (!adopted_.hosts.contains(copy.host) || deployment::knows_history(copy.history, adopted_.history)) continue;
+      std::cout << copy.host << " has missed that deployment. Its own files in "
+                << path_of(machines_folder + "/" + adopted_.hosts.at(copy.host)) << " and "
+                << path_of("nodes/" + adopted_.hosts.at(copy.host)) << " may be outdated, so check them.\n";
+    }
     for (const auto& host : listed_hosts(directory_)) {
       if (std::ranges::any_of(adopted_.hosts, [&](const auto& one) { return one.second == host; })) continue;
       ensure_directory(directory_ / "nodes" / host, private_directory_mode);

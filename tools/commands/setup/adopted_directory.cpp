@@ -124,7 +124,7 @@ adopted_directory follow_record(const std::vector<machine_copy>& all,
   for (const auto& source : split(content_in(newest.files, deployment::state_folder + state_sources_file), '\n')) {
     if (source.empty() || source == revocation_file) continue;
     if (!source.starts_with(machines_folder + "/")) {
-      shared.insert(source);
+      if (!is_reserved_name(source)) shared.insert(source);
       continue;
     }
     const auto below = source.substr(machines_folder.size() + 1);
@@ -230,8 +230,10 @@ class ensemble_describer {
     }
     if (!files_named_by(configs_[index]).contains(deployment::certificate_file)) return one;
     const auto own = certificates_of(content_in(copies_[index].files, deployment::certificate_file));
+    // The file `members` takes no wildcard, and no text such as "no name".
     for (const auto& name : split_list(own.empty() ? "" : own.front().names))
-      if (name != one.host && name != "localhost") one.further_names.push_back(name);
+      if (name != one.host && name != "localhost" && name.find_first_of("* ") == std::string::npos)
+        one.further_names.push_back(name);
     return one;
   }
 
@@ -263,7 +265,7 @@ class ensemble_describer {
                            "auto-bootstrap = true\n"});
         result_.notes = {
             "The nodes have `auto-bootstrap = true`, so they would serve an empty tree after losing their disks. "
-            "Delete that line, and deploy."};
+            "Delete that line in common.conf, and deploy."};
       }
       for (const auto& entry : entries) ++uses[{entry.key, value_in(entry)}];
     }
@@ -287,14 +289,6 @@ class ensemble_describer {
     });
   }
 
-  /// Such a file cannot lie at the top of the directory.
-  static bool is_name_of_directory(const std::filesystem::path& name) {
-    static const std::set<std::string> taken{settings_file,    members_file, machines_folder, served_file, days_file,
-                                             issued_file,      "nodes",      "next-ca",       "admin.pem", "app.pem",
-                                             "prometheus.yml", "former-ca",  "lock"};
-    return taken.contains(name.begin()->string());
-  }
-
   void add_files(const init_plan& plan, const machine_copy& newest) {
     const auto created = created_files(plan);
     for (const auto& name : created) {
@@ -314,7 +308,7 @@ class ensemble_describer {
         const auto& content = copy.files.at(name);
         if (name == deployment::certificate_file)
           result_.generated["nodes/" + copy.host + "/" + name] = content;
-        else if (is_same_everywhere(name) && !is_name_of_directory(name))
+        else if (is_same_everywhere(name) && !is_reserved_name(name))
           result_.sources[name] = content;
         else
           result_.sources[machines_folder + "/" + copy.host + "/" + name] = content;

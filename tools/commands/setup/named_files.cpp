@@ -7,8 +7,8 @@
 #include "base/plain_text.hpp"
 #include "server/config/jaas.hpp"
 #include "server/config/service_paths.hpp"
-
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/issued_file.hpp"
 #include "tools/commands/setup/revocation.hpp"
 
 namespace troupe::tools::setup {
@@ -40,7 +40,7 @@ std::optional<std::filesystem::path> source_of(const std::filesystem::path& dire
   const std::filesystem::path places[] = {std::filesystem::path(machines_folder) / one.host / name, name,
                                           std::filesystem::path("nodes") / one.host / name};
   for (const auto& place : places)
-    if (std::filesystem::is_regular_file(directory / place)) return place;
+    if (std::filesystem::is_regular_file(directory / place) && (place != name || !is_reserved_name(name))) return place;
   return std::nullopt;
 }
 
@@ -62,6 +62,13 @@ std::map<std::string, std::filesystem::path> sources_for(const std::filesystem::
 }
 
 }  // namespace
+
+bool is_reserved_name(const std::filesystem::path& name) {
+  static const std::set<std::string> taken{settings_file, members_file, machines_folder,  served_file, days_file,
+                                           issued_file,   "nodes",      "ca.key",         "next-ca",   "former-ca",
+                                           "admin.pem",   "app.pem",    "prometheus.yml", "lock",      "before-adopt"};
+  return name.string().starts_with('.') || taken.contains(name.begin()->string());
+}
 
 std::set<std::string> files_named_by(const node_config& config) {
   std::vector<std::filesystem::path> files{config.link_secret,     config.second_link_secret,

@@ -12,6 +12,10 @@
 
 namespace troupe::tools::setup {
 
+/// Whether the directory has, or may have, a file or folder of its own with this name, such as a private key or `.git`.
+/// A node's file with such a name cannot lie at the top of the directory.
+bool is_reserved_name(const std::filesystem::path& name);
+
 /// The files below /etc/troupe that a node with this configuration reads, relative to that folder.
 std::set<std::string> files_named_by(const node_config&);
 

@@ -111,7 +111,8 @@ class update_planner {
       if (std::ranges::count(names, one.member.address.host) == 0) names.push_back(one.member.address.host);
       // A browser reaches the console through a tunnel.
       if (std::ranges::count(names, "localhost") == 0) names.emplace_back("localhost");
-      if (const auto pem = renewed(one.directory / deployment::certificate_file, names, usage::client_and_server))
+      if (const auto pem =
+              renewed(one.directory / deployment::certificate_file, names, usage::client_and_server, one.further_names))
         update_.nodes[one.host][deployment::certificate_file] = {*pem, secret_mode};
     }
     copy_to_machines("ca.pem", ca_.certificate, public_mode);
@@ -121,12 +122,18 @@ class update_planner {
       update_.warnings.push_back("the revoked certificate " + text);
   }
 
-  /// Nothing if the certificate stays.
+  /// Nothing if the certificate stays. `further_names`: those of `names` that the operator has asked for.
   std::optional<std::string> renewed(const std::filesystem::path& file, const std::vector<std::string>& names,
-                                     usage use) {
+                                     usage use, const std::vector<std::string>& further_names = {}) {
     auto state = state_of_certificate(ca_, content_if_present(file), names);
     // The file `members` says nothing about the names of a client.
     if (use == usage::client) state.lacks_name = state.has_further_name = false;
+    // Another CA may have issued the node's certificate, with names of its own choice. The restart check judges those.
+    if (use != usage::client && ca_.key.empty()) {
+      state.lacks_name = state_of_certificate(ca_, content_if_present(file), further_names).lacks_name;
+      state.has_further_name = false;
+      state.is_of_signing_ca = true;
+    }
     const auto need = deployment::need_of_renewal(state, system_clock_ms() / 1000);
     if (need.reason.empty() && !request_.of_all) return std::nullopt;
     if (ca_.key.empty()) {
