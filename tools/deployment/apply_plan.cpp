@@ -141,9 +141,13 @@ std::string wrong_machine(const machine_state& machine, const file_set& wanted) 
   const bool knows_deployment = !machine.installed.history.empty() && !has_other_history(machine, wanted);
   for (const std::string name : {"peer-secret", "backup.key"}) {
     if (knows_deployment || !replaces(machine, wanted, name)) continue;
-    return "/etc/troupe/" + name +
-           " is another secret, and the directory does not know this machine's last deployment. So the machine belongs "
-           "to another ensemble, or this copy of the directory is outdated. Use the --dir of that deployment";
+    const auto text = "/etc/troupe/" + name + " is another secret, and ";
+    if (std::ranges::find_first_of(wanted.history, machine.installed.history) != wanted.history.end())
+      return text + "another copy of the directory has deployed to this machine. Bring this copy up to date with " +
+             update_command("DIR");
+    return text +
+           "the directory knows no deployment of this machine. So the machine belongs to another ensemble. Use the "
+           "--dir from which it was set up";
   }
   const auto dropped = dropped_backup_keys(machine, wanted);
   if (!dropped.empty() && dropped.front() == machine.installed.backup_keys.front())
@@ -207,9 +211,11 @@ apply_plan plan_apply(const machine_state& machine, const file_set& wanted, cons
   }
   if (!consent.overwrites) plan.refusals = unknown_changes(machine, wanted);
   if (const auto why = data_dir_refusal(machine); !why.empty()) plan.refusals.push_back(why);
-  if (!replaces(machine, wanted, node_conf_file) || machine.origin == configured_by::package) return plan;
   if (plan.refusals.empty() && has_other_history(machine, wanted))
-    plan.warnings.emplace_back("the new node.conf replaces one that was deployed from another copy of the directory");
+    plan.warnings.emplace_back(
+        "these files undo a deployment from another copy of the directory. If that copy has revoked a certificate or "
+        "removed a login, repeat that here");
+  if (!replaces(machine, wanted, node_conf_file) || machine.origin == configured_by::package) return plan;
   if (!machine.record) {
     plan.warnings.emplace_back(
         "this machine has no record of its last deployment, so the differences may include edits by hand");

@@ -126,6 +126,7 @@ TEST_CASE_FIXTURE(deployed_machine, "the history must know each entry of that of
     wanted.history = other;
     CHECK(is_refused("`troupe init --dir=DIR --adopt`"));
     CHECK(plan({.overwrites = true}).refusals.empty());
+    CHECK(plan({.overwrites = true}).warnings.size() == 1);
   }
 }
 
@@ -157,6 +158,11 @@ TEST_CASE_FIXTURE(deployed_machine, "no consent puts files on the wrong machine"
     wanted.files["peer-secret"] = "2";
     wanted.history = {"x", "y", "z"};
     reason = "another ensemble";
+  }
+  SUBCASE("the secret of an outdated copy") {
+    wanted.files["peer-secret"] = "2";
+    wanted.history = {"a"};
+    reason = "`troupe init --dir=DIR --adopt`";
   }
   SUBCASE("another secret on a machine without a history") {
     wanted.files["peer-secret"] = "2";

@@ -73,7 +73,10 @@ class deploy_run {
     const bool has_list = std::filesystem::exists(options_.directory / revocation_file);
     for (const auto& host : options_.skipped)
       std::cout << printable(host) << ": skipped"
-                << (has_list ? "; if the revocation list names its certificate, the other nodes lock it out\n" : "\n");
+                << (has_list
+                        ? ", so it does not learn of new revocations. If its own certificate is revoked, the other "
+                          "nodes lock it out\n"
+                        : "\n");
     if (!plan.errors.empty()) {
       std::cout << std::flush;
       throw usage_error(joined(plan.errors, "\n") + "\nnothing was changed");

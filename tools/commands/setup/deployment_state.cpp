@@ -63,7 +63,7 @@ void merge_records(const std::filesystem::path& directory, const std::filesystem
       parse_issued(read_state(folder)[issued_file], "/etc/troupe/" + deployment::state_folder + issued_file);
   for (const auto& one : merge_revocations(directory, issued, folder / revocation_file))
     std::cout << "Revoked: " << printable(one.subject) << ", serial number " << one.serial
-              << ", which one copy of the directory has issued without knowing of a revocation in another copy\n";
+              << ". One copy of the directory has issued it, and another copy has revoked its name or its key.\n";
   // The history comes last, because it lets the directory deploy.
   const auto history = deployment::merged_history(read_history(directory), read_history(folder));
   if (!history.empty()) write_file(directory / deployment::history_file, joined(history, "\n") + "\n", secret_mode);

@@ -297,7 +297,7 @@ class node_conf_maker {
     const auto own = found == earlier_.own_settings.end() ? "" : found->second;
     const auto settings = overridden(settings_, own);
     auto lines = "id = " + std::to_string(one.id) + "\n" + members_setting(machines, one) + "\n";
-    // Nodes of release 0.9 refuse this key, so it appears only with the first revocation.
+    // The list exists only after the first revocation.
     if (earlier_.has_revocation_list && !has_key(settings, "tls-crl"))
       lines += "tls-crl = " + troupe::quoted(revocation_file) + "\n";
     // Machines that have lost their disks must not serve an empty tree.
