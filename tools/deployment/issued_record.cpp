@@ -62,10 +62,6 @@ void issued_record::merge(const issued_record& other) {
   for (const auto& [name, ids] : other.revocations_) revocations_[name].insert(ids.begin(), ids.end());
 }
 
-void issued_record::drop_known(const issued_record& other) {
-  std::erase_if(certificates_, [&](const auto& one) { return other.certificates_.contains(one.first); });
-}
-
 bool issued_record::has_name(const std::string& name) const {
   return std::ranges::any_of(certificates_, [&](const auto& one) { return one.second.name == name; });
 }

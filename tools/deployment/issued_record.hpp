@@ -37,9 +37,6 @@ class issued_record {
 
   void merge(const issued_record&);
 
-  /// Drops the certificates that the other record has.
-  void drop_known(const issued_record& other);
-
   bool has_name(const std::string& name) const;
 
   using selection = std::function<bool(const issued_certificate&)>;

@@ -278,8 +278,6 @@ std::vector<revoked_certificate> merge_revocations(const fs::path& directory, co
                                                    const fs::path& other_list_file) {
   const issued_lock lock(directory);
   auto record = read_issued(directory);
-  // Without a record, the certificates were found in files, which do not show that they replace revoked ones.
-  if (!fs::exists(directory / issued_file)) record.drop_known(other);
   record.merge(other);
   const auto own_lists = read_lists(directory / revocation_file);
   const auto other_lists = read_lists(other_list_file);
