@@ -65,10 +65,11 @@ class performance {
       const auto shared = std::make_shared<G>(std::move(on_error));
       const auto on_reply = [done = std::make_shared<F>(std::move(done)), shared](reply& r) {
         std::optional<Decoded> decoded;
-        if (auto error = decode(r, decoded))
-          (*shared)(error);
-        else
+        auto error = decode(r, decoded);
+        if (decoded)
           (*done)(*decoded);
+        else
+          (*shared)(error);
       };
       return std::pair(on_reply, [shared](caf::error& e) { (*shared)(e); });
     }
