@@ -16,12 +16,18 @@ class Sessions:
 
     def _connected(self, nodes: list[int]) -> dict[int, int]:
         """The process id by session. The servers know each session's client port, and the kernel knows that port's process."""
-        sessions = {}
-        for address in map(self._application.servers.address, nodes):
-            connections = harness.four_letter_word(address, "cons", harness.PATIENCE_S)
-            sessions.update(re.findall(r":(\d+)\[.*\bsid=(0x[0-9a-f]+)", connections))
+        servers = self._application.servers
+        connections = {node: harness.four_letter_word(servers.address(node), "cons", harness.PATIENCE_S) for node in nodes}
         sockets = subprocess.run(["ss", "-Htnp", "state", "established"], capture_output=True, text=True, check=True).stdout
-        return {int(sessions[port], 16): int(pid) for port, pid in re.findall(r":(\d+) .*?pid=(\d+)", sockets) if port in sessions}
+        processes = {}
+        for node, lines in connections.items():
+            sessions = dict(re.findall(r":(\d+)\[.*\bsid=(0x[0-9a-f]+)", lines))
+            # Two processes can have the same client port if they are connected to different servers.
+            other_servers = {servers.address(other)[1] for other in servers.nodes if other != node}
+            for port, server_port, pid in re.findall(r":(\d+) +\S+:(\d+) .*?pid=(\d+)", sockets):
+                if port in sessions and int(server_port) not in other_servers:
+                    processes[int(sessions[port], 16)] = int(pid)
+        return processes
 
     def update(self, frozen_node: int | None = None) -> None:
         """Waits until each session has either reconnected or ended, and adds those that have ended to `lost`."""
