@@ -222,6 +222,18 @@ class Adopt(harness.CommandTest):
             self.troupe("init", "--dir=new", f"--rotate-ca={step}")
         subprocess.run(["openssl", "verify", "-CAfile", "nodes/zoo1/ca.pem", "admin.pem"], cwd=self.dir / "new", check=True, capture_output=True)
 
+    def test_a_rebuilt_directory_keeps_the_order_of_the_revocation_lists_of_two_cas(self):
+        self.deploy_and_copy()
+        for name in "app", "zoo3":
+            self.troupe("certs", "--dir=prod", "--revoke", name)
+        for step in "trust", "switch", "finish":
+            self.troupe("init", "--dir=prod", f"--rotate-ca={step}")
+        self.troupe("certs", "--dir=prod", "--revoke", "zoo2")
+        self.deploy("prod")
+        self.adopt("new", *HOSTS)
+        self.assertEqual(self.text("prod/ca.crl").count("BEGIN"), 2)
+        self.assertEqual(self.text("new/ca.crl"), self.text("prod/ca.crl"))
+
     def test_machines_of_release_0_10_have_no_record(self):
         self.troupe("init", "--dir=prod", "--set=sasl-users=jaas.conf", "zoo1=zk.example.org", "zoo2", "zoo3")
         for host in HOSTS:

@@ -189,20 +189,24 @@ void write_lists(const fs::path& directory, std::vector<crl_ptr> lists, const st
   std::ranges::stable_sort(lists, std::greater<>{}, number_of);
   std::string text;
   for (const auto& ca : trusted_cas(directory)) {
-    const auto key = key_of_ca(directory, ca);
-    if (!key) continue;
-    list_builder next(ca, key);
     std::vector<crl_ptr> own;
     for (const auto& list : std::exchange(lists, {}))
       (X509_CRL_verify(list.get(), X509_get0_pubkey(ca.get())) == 1 ? own : lists).push_back(list);
     ERR_clear_error();
+    const auto key = key_of_ca(directory, ca);
+    if (!key) {
+      // The list keeps its place, so that a directory without the key writes the same file.
+      if (!own.empty()) text += pem_of_list(own.front());
+      continue;
+    }
+    list_builder next(ca, key);
     for (const auto& list : own) next.continue_list(list);
     for (const auto& one : due)
       if (is_of_ca(one, ca)) next.add(id_of(one));
     if (next.serials().empty()) continue;
     text += !own.empty() && serials_in(own.front()) == next.serials() ? pem_of_list(own.front()) : next.signed_pem();
   }
-  // Without the key of a CA, its newest list stays as it is.
+  // The newest list of a CA that is no longer trusted stays as it is.
   std::set<unsigned long> issuers;
   for (const auto& list : lists)
     if (issuers.insert(tls::name_hash(X509_CRL_get_issuer(list.get()))).second) text += pem_of_list(list);
