@@ -136,7 +136,7 @@ class Machines(harness.Servers):
 
     def _wait_for_boot(self, node):
         with harness.ServerLog(self.directory / self.hosts[node] / "console").shown_on_failure():
-            self.wait_for_output(node, "test ! -e /run/before-reboot && systemctl is-system-running --wait", r"\A(running|degraded)")
+            self.wait_for_output(node, "systemctl is-system-running --wait", r"\A(running|degraded)")
 
     def _remove_cgroup(self):
         harness.wait_until(lambda: "populated 0" in (self._cgroup / "cgroup.events").read_text(), "the machines' processes have ended")
@@ -217,10 +217,14 @@ class Machines(harness.Servers):
         return {int(address.rpartition(":")[2]) for address in addresses if "127.0.0.1" not in address}
 
     def reboot(self, *nodes):
+        inits = {}
         for node in nodes or self.nodes:
+            inits[node] = (self._cgroup / self.hosts[node] / "payload/init.scope/cgroup.procs").read_text().split()[0]
             # The shutdown may end the command before it exits.
-            self.run(node, "touch /run/before-reboot && systemctl reboot")
-        for node in nodes or self.nodes:
+            self.run(node, "systemctl reboot")
+        for node, init in inits.items():
+            # A shutdown stops all processes for a moment. An `nsenter` would then stay stopped, and keep the machine from ending.
+            harness.wait_until(lambda: not os.path.exists(f"/proc/{init}"), "the machine has shut down")
             self._wait_for_boot(node)
 
 
