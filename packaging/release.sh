@@ -203,7 +203,7 @@ release() {
   [[ $tests != *chart* && $tests != *kubelet* ]] || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client kubernetes-node etcd
   ! has_part kubelet || [ -e build/guest/complete ] || tests/release/guest/make-root build/guest
   ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
-  ! has_part archive || install_rclone
+  if has_part archive || has_part deb; then install_rclone; fi
   ! has_part deb || unpack_prometheus
   ! has_part sbom || require_from_conda syft syft syft
   ! has_part sbom || require_from_conda trivy trivy trivy
