@@ -12,7 +12,7 @@ namespace troupe::tools::setup {
 /// Throws usage_error.
 init_plan plan_in_directory(const init_request&);
 
-/// Of the directory, of one of its folders nodes/HOST, or of /etc/troupe. See tools/deployment/history.hpp.
+/// Reads the list of deployments (tools/deployment/history.hpp). `folder` is the directory, its nodes/HOST, or /etc/troupe.
 std::vector<std::string> read_history(const std::filesystem::path& folder);
 
 }  // namespace troupe::tools::setup

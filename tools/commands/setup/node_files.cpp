@@ -155,7 +155,7 @@ class update_planner {
     return pem;
   }
 
-  /// The state is everything that any machine gets, so no kind of change can pass unrecorded.
+  /// The new entry of the history is a checksum of all files of all machines, so it records every kind of change.
   void add_history() {
     constexpr std::size_t origin_digits = 16;
     std::string parts;

@@ -195,7 +195,7 @@ void write_lists(const fs::path& directory, std::vector<crl_ptr> lists, const st
     ERR_clear_error();
     const auto key = key_of_ca(directory, ca);
     if (!key) {
-      // The list keeps its place, so that a directory without the key writes the same file.
+      // The list cannot be signed again. It is copied at this position, so that ca.crl is the same with and without the CA's key.
       if (!own.empty()) text += pem_of_list(own.front());
       continue;
     }
