@@ -35,9 +35,9 @@ COLUMNS = {"Troupe": (TIME, 4, 5, 6, 7), "ZooKeeper": (8, 9, 10)}
 
 def arguments(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench recovery", description="Restarts, joins, backups and restores of large trees.",
-                                     epilog=f"Trees: {' '.join(TREES)}. Operations: {' '.join(OPERATIONS)}. See docs/benchmarks.md.")
+                                     epilog=f"Trees: {' '.join(TREES)}. Operations: {' '.join(OPERATIONS)}. See tests/bench/results.md.")
     parser.add_argument("names", nargs="*", metavar="TREE|OPERATION", help="from the lists below (all trees, with their usual operations)")
-    parser.add_argument("--write", action="store_true", help="update docs/benchmarks.md after each operation")
+    parser.add_argument("--write", action="store_true", help="update tests/bench/results.md after each operation")
     parser.add_argument("--only", choices=("troupe", "zookeeper"), help="measure one server")
     parser.add_argument("--scale", type=float, default=1, help="factor for the numbers of znodes and updates (1)")
     parser.add_argument("--seconds", type=float, default=25, help="duration of `steady` (25)")
@@ -115,7 +115,7 @@ class Run:
             show(name, operation, site.name, *row, f"{time.monotonic() - self.began:.0f}")
             if self.how.write:
                 setup = servers.this_setup(with_zookeeper=True)
-                tables.PAGE.write_text(written(tables.PAGE.read_text(), site.tree.title, operation, site.name, row, setup))
+                tables.DEVELOPERS_PAGE.write_text(written(tables.DEVELOPERS_PAGE.read_text(), site.tree.title, operation, site.name, row, setup))
         site.kill()
 
     def measure_tree(self, name: str) -> None:
@@ -137,7 +137,7 @@ class Run:
 def main(words: list[str]) -> None:
     run = Run(arguments(words))
     if run.how.write:
-        tables.contents(tables.PAGE.read_text(), "recovery")  # fails before the measurement if the table has no place
+        tables.contents(tables.DEVELOPERS_PAGE.read_text(), "recovery")  # fails before the measurement if the table has no place
     print(f"Measuring on {servers.this_setup(with_zookeeper=run.how.only != 'troupe')}.\n")
     show(*HEADER[:2], "server", *(HEADER[column] for column in COLUMNS["Troupe"]), "elapsed s")
     with servers.Machine(1, with_zookeeper=False):

@@ -5,8 +5,8 @@ import statistics
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/benchmarks.md"
 DEVELOPERS_PAGE = pathlib.Path(__file__).resolve().with_name("results.md")
-IN_THE_MANUAL = {"deployed", "zookeeper", "etcd", "linearizable", "alone", "failover"}
-RECORDED = IN_THE_MANUAL | {"instructions"}  # The other groups are only printed.
+IN_THE_MANUAL = {"deployed", "zookeeper", "etcd", "linearizable", "failover"}
+RECORDED = IN_THE_MANUAL | {"alone", "instructions"}  # The other groups are only printed.
 NOISE = 0.15
 NOISE_OF_COUNTS = 0.1
 NOISE_OF_SHARES = 2  # percentage points

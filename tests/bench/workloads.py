@@ -36,7 +36,7 @@ def arguments(words):
     parser = argparse.ArgumentParser(prog="./dev bench workloads", epilog="Workloads: " + " ".join(WORKLOADS),
                                      description="Models of applications, on one server with limited memory and bandwidth. Needs root.")
     parser.add_argument("workloads", nargs="*", metavar="WORKLOAD", default=list(WORKLOADS), help="from the list below (all)")
-    parser.add_argument("--write", action="store_true", help="update docs/benchmarks.md after each workload")
+    parser.add_argument("--write", action="store_true", help="update tests/bench/results.md after each workload")
     parser.add_argument("--runs", type=int, default=3, choices=range(1, 21), metavar="N", help="on new servers; the median counts (3)")
     parser.add_argument("--scale", type=float, default=1, help="factor for the numbers of znodes, sessions and requests (1)")
     parser.add_argument("--rounds", type=int, default=1, choices=range(1, 21), metavar="N", help="rounds after the set-up, up to 20 (1)")
@@ -104,7 +104,7 @@ def main(words):
     if how.against:
         kinds[1] = type("OtherTroupe", (workload_runs.Troupe,), {"name": how.against, "executable": how.against})
     if how.write:
-        tables.contents(tables.PAGE.read_text(), "workloads")  # fails before the measurement if the table has no place
+        tables.contents(tables.DEVELOPERS_PAGE.read_text(), "workloads")  # fails before the measurement if the table has no place
     workload_runs.prepare(kinds, how)
     print("Measuring %s on %s.\n" % (" / ".join(kind.name for kind in kinds), servers.this_cpu()))
     show([*HEADER, "generator CPU s", "aims missed"])
@@ -117,7 +117,7 @@ def main(words):
             missed = [] if how.only or how.against else missed_aims(*runs)
             show([*row, " / ".join(tables.text_of(run and run["generator"]) for run in runs), ", ".join(missed)])
             if how.write:
-                tables.PAGE.write_text(written(tables.PAGE.read_text(), row, servers.this_setup(with_zookeeper=True)))
+                tables.DEVELOPERS_PAGE.write_text(written(tables.DEVELOPERS_PAGE.read_text(), row, servers.this_setup(with_zookeeper=True)))
             if None in runs:
                 failed.append(name)
     if failed:

@@ -169,13 +169,13 @@ class Workloads(unittest.TestCase):
 class Recovery(unittest.TestCase):
     def test_a_row_keeps_the_cells_of_the_other_server(self):
         title = recovery.TREES["1m"].title
-        text = recovery.written(tables.PAGE.read_text(), title, "join", "Troupe", list("12345"), "A")
+        text = recovery.written(tables.DEVELOPERS_PAGE.read_text(), title, "join", "Troupe", list("12345"), "A")
         text = recovery.written(text, title, "join", "ZooKeeper", ["6", "7", "8", "", ""], "A")
         self.assertIn(tables.line([title, "join", "1", "", *"2345678"]), text)
 
     def test_a_row_gets_its_floor_once_the_start_and_the_copy_are_measured(self):
         title = recovery.TREES["1m"].title
-        text = tables.PAGE.read_text()
+        text = tables.DEVELOPERS_PAGE.read_text()
         for operation, seconds in (("recover", "4"), ("rewrite", "2"), ("replay", "1.25"), ("worst", "failed"), ("copy", "0.5")):
             text = recovery.written(text, title, operation, "Troupe", [seconds, "", "", "", ""], "A")
         self.assertIn(f"| {title} | recover | 4 | 1.75 |", text)
