@@ -90,6 +90,15 @@ install_packages() {
   when_apt_is_free "${apt[@]}" install -y --no-install-recommends "${missing[@]}"
 }
 
+# install_from_conda DIRECTORY PROGRAM PACKAGE...: fails unless build/DIRECTORY/bin/PROGRAM is there afterwards.
+install_from_conda() {
+  local prefix=$PWD/build/$1
+  if [ ! -x "$prefix/bin/$2" ] && command -v micromamba > /dev/null; then
+    micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "${@:3}" || true
+  fi
+  [ -x "$prefix/bin/$2" ]
+}
+
 # Without --fresh, CMake forgets a preset's variables when the preset names another compiler.
 configure() {
   [ "build/$1/build.ninja" -nt CMakePresets.json ] && return

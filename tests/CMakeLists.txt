@@ -168,7 +168,7 @@ set(arguments_include_direction ${CMAKE_SOURCE_DIR})
 set(arguments_isolation ${CMAKE_SOURCE_DIR})
 set(arguments_documents ${CMAKE_SOURCE_DIR})
 set(arguments_registration ${CMAKE_BINARY_DIR})
-troupe_python_tests(structure structure EXCEPT clang_tidy NOT_SANITIZED registration)  # Some tests do not exist with sanitizers.
+troupe_python_tests(structure structure EXCEPT baseline clang_tidy NOT_SANITIZED registration)  # Some tests do not exist with sanitizers.
 troupe_python_tests(structure applications EXCEPT run)
 
 if(NOT TROUPE_SANITIZE)  # A sanitizer must be the first library of a process.

@@ -61,7 +61,7 @@ def parse(lines: list[str]) -> ElementTree.ElementTree:
 class GitHubParser(Extension):
     def extendMarkdown(self, md: Markdown) -> None:
         md.preprocessors = Registry()
-        md.parser.parseDocument = parse
+        md.parser.parseDocument = parse  # type: ignore[assignment]  # Python-Markdown has no hook for the whole parser.
         md.treeprocessors.deregister("inline")
         md.treeprocessors.deregister("prettify")
 

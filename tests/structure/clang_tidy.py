@@ -16,12 +16,11 @@ import shlex
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-BASELINE = ROOT / "tests/structure/tidy_baseline.txt"
+from baseline import OWN_INCLUDE, ROOT, new_files, output_of
+
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "troupe" / "clang-tidy"
 # Only the copy with planted bugs and the projects outside the tree compile these.
 WITHOUT_COMMANDS = ("tests/bugs/", "tests/package/")
-OWN_INCLUDE = re.compile(r'^#include "(.*)".*\n', re.M)
 NOISE = re.compile(r"warnings? generated|^Suppressed|^Use -header-filter")
 
 
@@ -33,33 +32,12 @@ class Batch:
     inputs: set  # the sources and all of our headers that they include
 
 
-def output_of(*command):
-    return subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout
-
-
-def fingerprint(text):
-    """The same for a file that has moved, or whose included files have."""
-    included = sorted(os.path.basename(name) for name in OWN_INCLUDE.findall(text))
-    return hashlib.sha256(" ".join(included + OWN_INCLUDE.sub("", text).split()).encode()).hexdigest()[:12]
-
-
-def write_baseline(commit):
-    names = [name for name in output_of("git", "ls-tree", "-r", "--name-only", commit).splitlines() if name.endswith((".cpp", ".hpp"))]
-    prints = sorted({fingerprint(output_of("git", "show", f"{commit}:{name}")) for name in names})
-    lines = [" ".join(prints[at:at + 9]) for at in range(0, len(prints), 9)]
-    BASELINE.write_text(f"# Fingerprints of the sources of {commit}, by `clang_tidy.py --write-baseline`: a shallow clone lacks the commit.\n"
-                        + "\n".join(lines) + "\n")
-
-
 def wanted_files(changed_only, folders):
     names = output_of("git", "ls-files", "-co", "--exclude-standard", "*.cpp", "*.hpp").splitlines()
     names = {name for name in names if (ROOT / name).is_file()}
     if folders:
         names = {name for name in names if any(pathlib.PurePath(name).is_relative_to(folder) for folder in folders)}
-    if changed_only:
-        baseline = set(BASELINE.read_text().partition("\n")[2].split())
-        names = {name for name in names if fingerprint((ROOT / name).read_text()) not in baseline}
-    return names
+    return new_files(names) if changed_only else names
 
 
 @functools.cache
@@ -147,12 +125,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--changed", action="store_true", help="only files that are new or changed since the baseline")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/release", help="the build directory")
-    parser.add_argument("--write-baseline", metavar="COMMIT", help="record the sources of that commit as unchanged, and exit")
     parser.add_argument("folder", nargs="*", help="only files in these folders")
     options = parser.parse_args()
-    if options.write_baseline:
-        write_baseline(options.write_baseline)
-        return
     build = options.build.resolve()
     wanted = wanted_files(options.changed, options.folder)
     if not wanted and not options.changed:

@@ -102,7 +102,7 @@ class Adopt(harness.CommandTest):
         self.assertTrue(self.text("etc/zoo3/node.conf").startswith("; Written by `troupe init`."))
         self.assertEqual(self.printed_configs(), before)
         self.assertEqual(self.text("prod/members").splitlines()[1:], ["1 zoo1 address=10.0.0.1:2888 own-address=0.0.0.0:2888 election-port=3888",
-                                                                     "2 zoo2 address=10.0.0.2:2888", "3 zoo3 observer address=10.0.0.3:2889"])
+                                                                      "2 zoo2 address=10.0.0.2:2888", "3 zoo3 observer address=10.0.0.3:2889"])
         self.assertIn('; The fast disk.\ndata-dir = "/data"\n', self.text("prod/common.conf"))
         self.assertEqual({str(file.relative_to(self.dir / "prod")) for file in (self.dir / "prod").rglob("*") if file.is_file() and "nodes" not in file.parts},
                          {".history", "lock", "served", "members", "common.conf", "machines/zoo3.conf", "from-zookeeper/jaas.conf",
