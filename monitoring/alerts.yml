@@ -122,7 +122,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no current backup that is known to be restorable"
-          action: "The server log of node troupe_backup_node says why. See docs/backup.md, Troubleshooting."
+          action: "The server log of node troupe_backup_node says why. See docs/troubleshooting.md, Backup messages."
       - alert: TroupeBackupRepositoryUnavailable
         expr: max by (job) (troupe_backup_repository_available) == 0 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 5m
