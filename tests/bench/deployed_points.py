@@ -7,12 +7,25 @@ import os
 import struct
 import subprocess
 import tempfile
+import typing
 from unittest import mock
 
 import load_points
 import servers
 
-PROFILES = {"zones": (1000, 1000), "slow disks": (200, 5000), "regions": (30_000, 1000)}  # round trip and sync, in us
+
+class Latency(typing.NamedTuple):
+    round_trip_us: int
+    sync_us: int
+    is_serial: bool = False  # Each node's disk serves one sync at a time. Otherwise, syncs overlap freely.
+
+    @property
+    def floor_us(self) -> int:
+        return self.round_trip_us + self.sync_us
+
+
+PROFILES = {"zones": Latency(1000, 1000), "slow disks": Latency(200, 5000), "serial disks": Latency(200, 5000, is_serial=True),
+            "regions": Latency(30_000, 1000)}
 LOADS = {
     "set-1x1 at the leader": load_points.LOADS["set-1x1"],
     "set-1x1 at a follower": load_points.LOADS["set-1x1"],
@@ -50,10 +63,10 @@ class Deployment:
             ensemble.start_all()
         ensemble.wait_for_all()
 
-    def set_latency(self, round_trip_us, sync_us):
+    def set_latency(self, round_trip_us, sync_us, is_serial=False):
         """As in latency/injected_latency.hpp."""
         first_port = self.ensemble.address(1)[1] + PEER_PORT_DISTANCE
-        os.pwrite(self._file.fileno(), struct.pack("4i", round_trip_us, sync_us, first_port, len(self.ensemble.nodes)), 0)
+        os.pwrite(self._file.fileno(), struct.pack("5i", round_trip_us, sync_us, is_serial, first_port, len(self.ensemble.nodes)), 0)
 
     def load(self, name, how, spinners):
         ensemble = self.ensemble
@@ -110,7 +123,7 @@ def deployed(nodes, loads, machine, how):
             for side in sides:
                 side.set_latency(*latency)
             for name in loads:
-                floor = {"floor": sum(latency)} if name.startswith("set") else {}
+                floor = {"floor": latency.floor_us} if name.startswith("set") else {}
                 turns = [[side.load(name, how, spinners) | floor for side in sides] for _ in range(how.runs)]
                 rows["%d nodes, %s: %s" % (nodes, profile, name)] = "ops/s", list(zip(*turns))
     return rows
@@ -122,5 +135,5 @@ def large_writes(machine, how):
     with deployments(3, machine, how) as (sides, spinners):
         for side in sides:
             side.set_latency(*latency)
-        turns = [[[run | {"floor": sum(latency)} for run in side.large_writes(how, spinners)] for side in sides] for _ in range(how.runs)]
+        turns = [[[run | {"floor": latency.floor_us} for run in side.large_writes(how, spinners)] for side in sides] for _ in range(how.runs)]
     return {"3 nodes, regions: " + name: ("ops/s", [[runs[row] for runs in side] for side in zip(*turns)]) for row, name in enumerate(names)}

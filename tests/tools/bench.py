@@ -202,7 +202,7 @@ class SmallestForm(unittest.TestCase):
 
     def test_injected_latency(self):
         printed = self.bench("--without-zookeeper", "deployed-3", "deployed-large")
-        self.assertEqual(printed.count("\n3 nodes, "), 21)
+        self.assertEqual(printed.count("\n3 nodes, "), 27)
 
     def test_stale_reads_of_two_executables(self):
         printed = self.bench("--against", harness.EXECUTABLE, "stale-reads")

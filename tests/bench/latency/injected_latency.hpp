@@ -14,6 +14,7 @@
 struct injected_latency {
   std::atomic<std::int32_t> round_trip_us;
   std::atomic<std::int32_t> sync_us;
+  std::atomic<std::int32_t> is_serial;  ///< Not 0: the syncs of one process are served one at a time.
   std::int32_t first_peer_port;
   std::int32_t peer_ports;  ///< The relay listens at as many ports, directly above them.
 };
