@@ -24,6 +24,7 @@ class client_actor::return_address {
     id_ = message.mid;
     stages_ = std::move(message.stages);
     message.mid.mark_as_answered();
+    is_told_of_stop_ = !came_before_stop_ && sender_ && client.watchers_.contains(sender_->id());
   }
 
   const void* sender() const { return sender_.get(); }
@@ -50,7 +51,7 @@ class client_actor::return_address {
   /// When the client stops, the program usually does too, so even a living sender may never handle the error.
   void log_if_unheard(const failure& error) const {
     const auto& log = client_.engine_.settings().log;
-    if (!log || error.code() == code::cancelled) return;
+    if (!log || error.code() == code::cancelled || is_told_of_stop_) return;
     if (came_before_stop_ && client_.engine_.closed()) {
       log(stopped_before_write(error));
     } else if (!sender_ || has_ended()) {
@@ -61,6 +62,8 @@ class client_actor::return_address {
   client_actor& client_;
   const std::uint64_t write_;  ///< its number among the open writes; 0 for other requests
   const bool came_before_stop_;
+  /// A recipe may react to the end of its own znodes with one more write, before it hears that the client is closed.
+  bool is_told_of_stop_ = false;
   caf::strong_actor_ptr sender_;
   caf::message_id id_;
   caf::mailbox_element::forwarding_stack stages_;

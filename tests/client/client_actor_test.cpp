@@ -383,6 +383,35 @@ TEST_SUITE("client actor") {
     CHECK(f.has_logged("the client has stopped before a write was made: remove /a"));
   }
 
+  TEST_CASE("a write that comes after close is logged for an ended sender, unless that sender watched the session") {
+    for (const bool watches : {false, true}) {
+      fixture f;
+      const auto client = f.spawn();
+      f.ask(client, c::remove{"/first"});
+      f.ask(client, c::close{});
+      auto node = f.server.serve();
+      node.say(response(node.next().call, 7));
+      CHECK(f.next<c::done>().zxid == 7);
+      const auto closing = node.next();
+      // The client's thread waits in the log, so that the sender has ended before the client sees its write.
+      std::unique_lock hold(f.log_mutex);
+      caf::anon_send(client, c::remove{"/anonymous"});
+      f.self->wait_for(f.system.spawn([&](caf::event_based_actor* self) {
+        if (watches) self->send(client, c::watch_session{self});
+        self->send(client, c::remove{"/late"});
+      }));
+      f.ask(client, c::remove{"/last"});
+      hold.unlock();
+      CHECK(f.next_error() == c::code::closed);
+      hold.lock();
+      const bool has_second_line = f.log.find("a write has failed") != f.log.rfind("a write has failed");
+      CHECK(f.log.find("a write has failed") != f.log.npos);
+      CHECK(has_second_line == !watches);
+      hold.unlock();
+      node.say(response(closing.call, 8));
+    }
+  }
+
   TEST_CASE("a sender's requests wait for its upsert, and those of other senders do not") {
     fixture f;
     const auto client = f.spawn();
