@@ -61,6 +61,7 @@ struct disk_space {
   health::state level;
   std::uint64_t free_bytes;
   health::disk_shortage shortage{};
+  std::uint64_t log_lag_bytes = health::unlimited;
 };
 /// Resources -> notifier.
 struct watch_limits {

@@ -37,6 +37,7 @@ caf::behavior resource_actor::make_behavior() {
         health_.disk_space = m->level;
         health_.disk_free_bytes = m->free_bytes;
         health_.shortage = m->shortage;
+        health_.log_lag_bytes = m->log_lag_bytes;
         divide_memory();
       },
       [this](boxed<msg::ensemble_memory>& m) { ensemble_ = *m; },

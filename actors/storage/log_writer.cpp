@@ -255,7 +255,7 @@ void log_writer::check_space() {
   measure_every_bytes_ = settings_.disk.measure_every_bytes(use.on);
   stats_.disk_free = allowed_.free_bytes;
   stats_.disk_reserve = allowed_.reserve_bytes;
-  to_.resources.send(msg::disk_space{allowed_.level, allowed_.free_bytes, allowed_.shortage});
+  to_.resources.send(msg::disk_space{allowed_.level, allowed_.free_bytes, allowed_.shortage, allowed_.log_lag_bytes});
   if ((allowed_.level == health::state::critical) != (before.level == health::state::critical)) log_space(use);
   if (allowed_.shortage.stops_serving != before.shortage.stops_serving) log_lock_room(use);
   if (allowed_.delete_bytes != before.delete_bytes) to_.commit.send(msg::delete_limit{allowed_.delete_bytes});

@@ -132,6 +132,7 @@ disk_allowance disk_budget::decide(const disk_use& use) const {
   warn(use, out);
   out.shortage.stops_serving = room_for_log(use) < lock_room_bytes(use.on);
   out.may_write_log = room_for_log(use) >= lock_room_bytes(use.on) / 8;
+  out.log_lag_bytes = room_for_log(use) / 2;  // A row takes up to twice its size.
 
   const auto log_level = level_of(use.on.log, use);
   out.retains_log = log_level == state::ok;

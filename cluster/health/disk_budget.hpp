@@ -62,6 +62,8 @@ struct disk_allowance {
   bool wants_checkpoint = false;  ///< at once, so that the log can be trimmed
   /// False: writes and trims of the log wait. Even a trim takes new pages first, and a failed write ends the node.
   bool may_write_log = true;
+  /// How far the disk may fall behind the commits. It catches up in one write, which has to fit.
+  std::uint64_t log_lag_bytes = unlimited;
   /// The pages that the deletes of one checkpoint may touch (persistence/checkpoint/delete_pacer.hpp).
   std::uint64_t delete_bytes = unlimited;
 };

@@ -50,6 +50,7 @@ struct node_health {
   std::uint64_t tree_limit_bytes = unlimited;  ///< the largest tree::database::memory_bytes that the node has room for
   tree_size tree{};                            ///< not in a pong
   disk_shortage shortage{};                    ///< not in a pong
+  std::uint64_t log_lag_bytes = unlimited;     ///< disk_allowance::log_lag_bytes; not in a pong
 
   /// Whether the leader should hear of this before its next ping.
   bool is_news_after(const node_health& reported) const {

@@ -241,7 +241,8 @@ struct peer_state {
     max_unsynced_bytes = bytes;
     // Only while we serve is the log on our disk a prefix of the history that is delivered.
     const bool may_run_ahead = settings.delivers_before_sync && role != commit::role::looking;
-    log.deliver_ahead_of_disk(may_run_ahead ? std::optional(bytes) : std::nullopt);
+    const auto lag_bytes = std::min<std::size_t>(bytes, own_health.log_lag_bytes);
+    log.deliver_ahead_of_disk(may_run_ahead ? std::optional(lag_bytes) : std::nullopt);
   }
 
   /// `same`: it equals the message before it in `fx`, so that it need not be encoded again.

@@ -375,7 +375,7 @@ void zab_peer::on_resources(const health::node_health& measured) {
   auto& self = impl_->self;
   self.own_health = measured;
   self.own_health.disk_speed = impl_->disk_speed();
-  if (measured.memory_limit_bytes == 0) return;
+  if (measured.memory_limit_bytes == 0) return self.limit_unsynced(self.settings.max_unsynced_bytes);
   // A larger request is accepted only while the free memory holds several of its size.
   const auto least_request_bytes = std::max<std::size_t>(flow::mib, measured.memory_limit_bytes / 100);
   const auto bytes = flow::max_queue_bytes(measured.memory_free_bytes() + self.log.lag_bytes()) +

@@ -111,6 +111,14 @@ TEST_CASE_FIXTURE(leader_with_stalled_disk,
   CHECK(peer.log_memory_bytes() < 2 * record_bytes);
 }
 
+TEST_CASE_FIXTURE(leader_with_stalled_disk, "a leader runs no further ahead of its disk than its log has room for") {
+  peer.on_resources({.log_lag_bytes = record_bytes + record_bytes / 2});
+  commit_one();
+  commit_one();
+  CHECK(peer.committed() == make_zxid(2, 2));
+  CHECK(peer.delivered() == make_zxid(2, 1));
+}
+
 TEST_CASE_FIXTURE(leader_with_stalled_disk, "while syncs are slow, proposals leave at once unless the load is heavy") {
   for (int i = 0; i < batch_pacing::remembered_syncs; ++i) {
     commit_one();
