@@ -5,6 +5,7 @@
 #include "base/hex.hpp"
 #include "tools/shell/command.hpp"
 #include "tools/shell/json_forms.hpp"
+#include "tools/shell/path_batch.hpp"
 #include "tools/shell/paths.hpp"
 
 namespace troupe::tools::cli {
@@ -117,13 +118,11 @@ void find(shell& in, const arguments& given) {
   };
   const auto tell = [&](const std::string& path) { in.json() ? in.say_json({{"path", path}}) : in.say(path); };
 
-  std::vector<std::string> unread;  // paths whose data decide
-  const auto read_data = [&] {
-    const auto found = in.nodes().get_all(unread);
-    for (std::size_t i = 0; i < unread.size(); ++i)
-      if (found[i].second.data.find(given.value("data")) != std::string::npos) tell(unread[i]);
-    unread.clear();
-  };
+  path_batch candidates([&](const std::vector<std::string>& paths) {
+    const auto found = in.nodes().get_all(paths);
+    for (std::size_t i = 0; i < paths.size(); ++i)
+      if (found[i].second.data.find(given.value("data")) != std::string::npos) tell(paths[i]);
+  });
   std::optional<open_znode_filter> filter;
   if (given.has("open")) filter.emplace(in.nodes(), top);
   std::size_t hidden = 0;
@@ -135,17 +134,11 @@ void find(shell& in, const arguments& given) {
           return;
         }
         if ((filter && !filter->is_open(at)) || !fits(at)) return;
-        if (given.has("data")) return unread.push_back(at.line.path);
+        if (given.has("data")) return candidates.add(at.line.path, static_cast<std::size_t>(at.stat.data_length));
         tell(at.line.path);
       },
       depth, filter.has_value());
-  for (auto left = std::move(unread); !left.empty();) {
-    constexpr std::size_t at_once = 20;  // of up to a megabyte each
-    const auto count = std::min(at_once, left.size());
-    unread.assign(left.begin(), left.begin() + static_cast<std::ptrdiff_t>(count));
-    left.erase(left.begin(), left.begin() + static_cast<std::ptrdiff_t>(count));
-    read_data();
-  }
+  candidates.flush();
   if (hidden == 0) return;
   const auto skipped = std::to_string(hidden) + " znodes may not be read, and were skipped with their descendants";
   // The open znodes are below the protected ones, so an empty list must not pass for a clean tree.

@@ -4,6 +4,7 @@
 #include "tools/shell/command.hpp"
 #include "tools/shell/files.hpp"
 #include "tools/shell/json_forms.hpp"
+#include "tools/shell/path_batch.hpp"
 #include "tools/shell/paths.hpp"
 
 namespace troupe::tools::cli {
@@ -112,7 +113,14 @@ void set_acl(shell& in, const arguments& given) {
   const auto acl = read_acl_argument(in, path, given[1]);
   if (given.has("R")) {
     const auto paths = in.nodes().subtree_paths(path);
-    for (const auto& one : paths) in.nodes().set_acl(one, acl, given.version());
+    path_batch changes(
+        [&](const std::vector<std::string>& some) { in.nodes().set_acl_of_each(some, acl, given.version()); });
+    for (const auto& one : paths) {
+      changes.add(one);
+      // If the top is refused, nothing may change.
+      if (one == path) changes.flush();
+    }
+    changes.flush();
     return in.report({{"path", path}, {"changed", paths.size()}});
   }
   const auto stat = in.nodes().set_acl(path, acl, given.version());

@@ -42,6 +42,22 @@ zkclient::znode_children list_of_any_size(session& from, const std::string& path
   }
 }
 
+/// Pipelines one write for each path. `request_for` gets the path's index.
+template <class MakeRequest>
+void write_each(session& to, const std::vector<std::string>& paths, MakeRequest request_for) {
+  std::vector<zk::err> errors;
+  to.connection();  // A failure to connect leaves no outcome unknown.
+  try {
+    for (std::size_t i = 0; i < paths.size(); ++i)
+      send_request(to, request_for(i), [&](zk::err error, const auto&) { errors.push_back(error); });
+    to.wait_for_all();
+  } catch (const connection_lost& lost) {
+    throw unknown_outcome(lost.what());
+  }
+  for (std::size_t i = 0; i < paths.size(); ++i)
+    if (errors[i] != zk::err::ok) throw refusal(errors[i], paths[i]);
+}
+
 /// The request for the top goes alone, because a single read is repeated after a lost connection.
 class session_source final : public zkclient::znode_source {
  public:
@@ -159,6 +175,15 @@ std::vector<std::pair<zk::err, znode>> znodes::get_all(const std::vector<std::st
   return found;
 }
 
+std::vector<std::pair<zk::err, zk::acl_list>> znodes::acl_all(const std::vector<std::string>& paths) {
+  std::vector<std::pair<zk::err, zk::acl_list>> found;
+  for (const auto& path : paths)
+    send_request(session_, requests::get_acl(session_.on_server(path)),
+                 [&](zk::err error, zkclient::znode_acl reply) { found.emplace_back(error, std::move(reply.acl)); });
+  session_.wait_for_all();
+  return found;
+}
+
 std::vector<std::pair<zk::err, zk::stat>> znodes::stat_all(const std::vector<std::string>& paths) {
   std::vector<std::pair<zk::err, zk::stat>> found;
   for (const auto& path : paths)
@@ -217,6 +242,18 @@ zk::stat znodes::set_acl(const std::string& path, const zk::acl_list& acl, std::
 
 void znodes::remove(const std::string& path, std::int32_t version) {
   value_or_refusal(session_, path, requests::remove(checked(path), version));
+}
+
+void znodes::create_each(std::vector<creation> wanted) {
+  std::vector<std::string> paths;
+  paths.reserve(wanted.size());
+  for (auto& one : wanted) paths.push_back(std::exchange(one.path, checked(one.path)));
+  write_each(session_, paths, [&](std::size_t i) { return requests::create(wanted[i]); });
+}
+
+void znodes::set_acl_of_each(const std::vector<std::string>& paths, const zk::acl_list& acl, std::int32_t version) {
+  write_each(session_, paths,
+             [&](std::size_t i) { return requests::set_acl(session_.on_server(paths[i]), acl, version); });
 }
 
 std::optional<refusal> znodes::remove_all(const std::vector<std::string>& paths) {

@@ -38,6 +38,7 @@ class znodes {
   /// Of many znodes at once; for what is refused, the reason.
   std::vector<children> list_all(const std::vector<std::string>& paths);
   std::vector<std::pair<zk::err, znode>> get_all(const std::vector<std::string>& paths);
+  std::vector<std::pair<zk::err, zk::acl_list>> acl_all(const std::vector<std::string>& paths);
   std::vector<std::pair<zk::err, zk::stat>> stat_all(const std::vector<std::string>& paths);
   std::vector<zk::err> remove_each(const std::vector<std::string>& paths);
   /// One page of children, in no order. All of them if the server has no such pages.
@@ -45,7 +46,7 @@ class znodes {
   std::pair<zk::acl_list, zk::stat> acl(const std::string& path);
   /// The ACL with which a create of `path` copies that of its parent.
   zk::acl_list inherited_acl(const std::string& path);
-  /// Visits `top` and all below it, depth first. Only an unreadable `top` is a refusal.
+  /// Visits `top` and all below it, depth first. Only an unreadable `top` is a refusal. The visitor may send requests.
   void visit(const std::string& top, const std::function<void(const walked_znode&)>&,
              std::size_t max_level = std::numeric_limits<std::size_t>::max(), bool reads_acls = false);
   /// The paths of such a visit. Every unreadable znode is a refusal.
@@ -55,6 +56,9 @@ class znodes {
   zk::stat set(const std::string& path, std::string_view data, std::int32_t version = -1);
   zk::stat set_acl(const std::string& path, const zk::acl_list&, std::int32_t version = -1);
   void remove(const std::string& path, std::int32_t version = -1);
+  /// These two send all writes at once, and throw the first refusal. The writes after a refused write may have succeeded.
+  void create_each(std::vector<creation>);
+  void set_acl_of_each(const std::vector<std::string>& paths, const zk::acl_list&, std::int32_t version);
   /// All or none, children before parents as they are given; what was refused, and why.
   std::optional<refusal> remove_all(const std::vector<std::string>& paths);
 
