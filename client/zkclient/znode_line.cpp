@@ -28,7 +28,7 @@ std::optional<std::string> quoted_text(const std::string& data) {
 }
 
 zk::acl_list without_open_acl(zk::acl_list list) {
-  if (list == zk::acl_list{{zk::perm::all, {"world", "anyone"}}}) list.clear();
+  if (list == zk::acl_list{{zk::perm::all, {"world", "anyone"}}}) return {};  // clear() would keep the memory
   return list;
 }
 

@@ -77,8 +77,8 @@ node_types open_node_types(const node_config& config) {
   for (auto& file : config.plugins) {
     plugins.brings.clear();
     plugins.has_crashed = actors::recent_crashes(file.string()).last.has_value();
-    out.plugin_builds[file] = build_of(file);
     load_plugin(file, plugins);
+    out.plugin_builds[file] = build_of(file);  // It reads the whole file, so the loader checks the file first.
     spdlog::info(fmt::format("plug-in {}: {}", file.string(), plugins.brings.empty() ? "nothing" : plugins.brings));
   }
   for (auto& r : config.request_types)

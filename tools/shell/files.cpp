@@ -7,27 +7,25 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/unique_fd.hpp"
 #include "tools/shell/arguments.hpp"
 
 namespace troupe::tools::cli {
 
 std::string read_file(const std::string& name) {
   const auto refuse = [&] { throw command_error("cannot read " + name + ": " + std::strerror(errno)); };
-  const int fd = name == "-" ? ::dup(STDIN_FILENO) : ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) refuse();
+  const unique_fd file(name == "-" ? ::dup(STDIN_FILENO) : ::open(name.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0) refuse();
   std::string data;
   std::array<char, 64 << 10> piece;
-  for (;;) {
-    const auto n = ::read(fd, piece.data(), piece.size());
-    if (n > 0) {
-      data.append(piece.data(), static_cast<std::size_t>(n));
-    } else if (n == 0 || errno != EINTR) {
-      const int error = n == 0 ? 0 : errno;
-      ::close(fd);
-      if ((errno = error) != 0) refuse();
-      return data;
-    }
+  while (data.size() <= max_input_bytes) {
+    const auto n = ::read(file.get(), piece.data(), piece.size());
+    if (n == 0) return data;
+    if (n < 0 && errno != EINTR) refuse();
+    if (n > 0) data.append(piece.data(), static_cast<std::size_t>(n));
   }
+  throw command_error(name + " is larger than " + std::to_string(max_input_mib) + " MiB, the limit for a file",
+                      "Name a smaller file. A node accepts requests up to max-request-size, by default 1 MiB");
 }
 
 void write_file(const std::string& name, const std::string& data, bool secret) {

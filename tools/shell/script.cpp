@@ -7,6 +7,7 @@
 
 #include "base/plain_text.hpp"
 #include "tools/shell/arguments.hpp"
+#include "tools/shell/files.hpp"
 
 namespace troupe::tools::cli {
 
@@ -16,7 +17,13 @@ bool is_blank_or_comment(std::string_view line) {
 }
 
 std::optional<std::string> command_lines::add(std::string_view line) {
-  if (++line_number_ == 1) {
+  ++line_number_;
+  if (command_.size() + line.size() > max_input_bytes)
+    throw command_error(
+        "line " + std::to_string(open_quote_ ? first_line_number_ : line_number_) + ": the command is longer than " +
+        std::to_string(max_input_mib) +
+        " MiB, so the script has stopped before that line. Write one command per line, and close its quotes");
+  if (line_number_ == 1) {
     if (const auto refusal = zero_byte_refusal(line)) throw command_error("the script " + *refusal);
     line = without_byte_order_mark(line);
   }
@@ -57,7 +64,7 @@ std::optional<std::string> script::read_any() {
       text_.erase(0, end + 1);
       return line;
     }
-    if (ended_) {
+    if (ended_ || text_.size() > max_input_bytes) {
       if (text_.empty()) return {};
       return std::exchange(text_, {});
     }

@@ -33,6 +33,7 @@ class script {
   std::optional<std::string> read();
 
  private:
+  /// Of a line beyond the limit it returns only a part, which `commands_` refuses.
   std::optional<std::string> read_any();
   shell& shell_;
   std::string text_;

@@ -1,6 +1,7 @@
 #include "tools/commands/backup/plan_text.hpp"
 
 #include <algorithm>
+#include <array>
 #include <iostream>
 
 #include "base/clock.hpp"
@@ -144,8 +145,10 @@ void print_lease_wait(const backup::lease_term& lease) {
 
 void require_yes(const char* question, bool yes) {
   std::cout << (yes ? "" : std::string(question) + " [y/N] ") << std::flush;
-  std::string answer;
-  if (yes || (std::getline(std::cin, answer) && (answer == "y" || answer == "yes"))) return;
+  if (yes) return;
+  std::array<char, 16> line{};  // The input may be a stream without any line end.
+  const std::string_view answer = std::cin.getline(line.data(), line.size()) ? line.data() : "";
+  if (answer == "y" || answer == "yes") return;
   throw std::runtime_error("Nothing was changed; --yes carries out the plan without asking");
 }
 

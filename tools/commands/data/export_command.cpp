@@ -142,9 +142,9 @@ int export_lines(const export_options& o) {
     const auto found =
         while_showing("reading " + o.path, [&] { return subtrees::read_subtree(typed, permissions, o.path); });
     std::map<std::string_view, std::size_t> children;
-    for (const auto& one : found.znodes)
-      if (one.first != "/") ++children[tree::parent_of(one.first)];
-    for (const auto& [path, line] : found.znodes) print_znode(line, children.contains(path) ? children[path] : 0);
+    for (const auto& line : found.znodes)
+      if (line.path != "/") ++children[tree::parent_of(line.path)];
+    for (const auto& line : found.znodes) print_znode(line, children.contains(line.path) ? children[line.path] : 0);
     ephemerals = found.ephemerals;
   } else {
     persistence::stopped_directory from(o.data.front());

@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <fstream>
 #include <iostream>
 #include <memory>
 #include <set>
@@ -174,14 +173,24 @@ int import_server(const import_options& o) {
   return 0;
 }
 
-struct imported_lines {
-  znode_lines wanted;
-  znode_lines ancestors;  ///< A missing parent is created with its own ACL.
-};
+/// JSON may need six bytes for each byte of the largest data, which has 60 MiB.
+constexpr std::size_t max_line_mib = 400;
+constexpr std::size_t max_line_bytes = max_line_mib << 20;
+
+/// False at the end of the input. It stops after a zero byte and just beyond the limit, because the caller refuses such a line.
+bool read_line(std::FILE* in, std::string& line) {
+  line.clear();
+  for (int byte = ::getc_unlocked(in); byte != '\n'; byte = ::getc_unlocked(in)) {
+    if (byte == EOF) return !line.empty();
+    line += static_cast<char>(byte);
+    if (byte == 0 || line.size() > max_line_bytes) break;
+  }
+  return true;
+}
 
 /// All of it is read before the first change.
-imported_lines read_lines(std::istream& in, const std::string& name, const std::string& top) {
-  imported_lines out;
+subtrees::write_request read_lines(std::FILE* in, const std::string& name, const std::string& top) try {
+  subtrees::write_request out;
   std::size_t number = 0;
   std::set<std::string> reported_keys;
   const auto warn_of_key = [&](const std::string& key) {
@@ -192,8 +201,12 @@ imported_lines read_lines(std::istream& in, const std::string& name, const std::
                  ? place + ": further unknown keys are ignored without a warning"
                  : place + ": the unknown key \"" + printable(key) + "\" is ignored, here and in later lines");
   };
-  for (std::string line; std::getline(in, line);) {
-    if (++number == 1) line = without_byte_order_mark(line);
+  for (std::string line; read_line(in, line);) {
+    ++number;
+    if (line.size() > max_line_bytes)
+      throw usage_error(name + ", line " + std::to_string(number) + ": is longer than " + std::to_string(max_line_mib) +
+                        " MiB, the limit for a line; write one znode on each line, as `troupe export` does");
+    if (number == 1) line = without_byte_order_mark(line);
     if (number == 1 && line.starts_with("ZKSN"))
       throw usage_error(name +
                         ": is a ZooKeeper snapshot, which only new nodes can take; run `troupe import --zookeeper=FILE "
@@ -209,28 +222,32 @@ imported_lines read_lines(std::istream& in, const std::string& name, const std::
         throw std::runtime_error("the ACL of " + znode.path +
                                  " has a masked digest (USER:x), which would lock its user out; "
                                  "export again with ADMIN permission, or write the digest into this line");
-      (is_wanted ? out.wanted : out.ancestors).insert_or_assign(znode.path, znode);
+      auto& place = (is_wanted ? out.wanted : out.ancestors)[znode.path];
+      place = std::move(znode);
     } catch (const std::runtime_error& e) {
       throw usage_error(name + ", line " + std::to_string(number) + ": " + e.what());
     }
   }
-  // std::cin reads through stdio, and takes its errors for the end of the input.
-  if (in.bad() || std::ferror(stdin) != 0)
+  if (std::ferror(in) != 0)
     throw usage_error(name + ": cannot be read after line " + std::to_string(number) + "; nothing was imported");
   return out;
+} catch (const std::bad_alloc&) {
+  throw usage_error(name + ": does not fit into the free memory; import one subtree at a time, with --path");
+}
+
+subtrees::write_request read_input(const import_options& o) {
+  if (o.file.empty()) return read_lines(stdin, "standard input", o.path);
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(o.file.c_str(), "re"), std::fclose);
+  if (!file) throw usage_error(o.file + ": cannot be read: " + std::strerror(errno));
+  return read_lines(file.get(), o.file, o.path);
 }
 
 int import_lines(const import_options& o) {
-  std::ifstream file;
-  if (!o.file.empty()) {
-    file.open(o.file);
-    if (!file) throw usage_error(o.file + ": cannot be read: " + std::strerror(errno));
-  }
-  const auto [wanted, ancestors] =
-      read_lines(o.file.empty() ? std::cin : file, o.file.empty() ? "standard input" : o.file, o.path);
-  if (wanted.empty()) throw usage_error("import: the input has no znode" + (o.path == "/" ? "" : " at " + o.path));
+  auto request = read_input(o);
+  if (request.wanted.empty())
+    throw usage_error("import: the input has no znode" + (o.path == "/" ? "" : " at " + o.path));
   const auto server = o.ensemble.connection();
-  const auto done = plan_on(server, {wanted, ancestors});
+  const auto done = plan_on(server, std::move(request));
   print_changes(done);
   if (!o.dry_run) execute_on(server, done);
   std::cout << done.created << (o.dry_run ? " to create, " : " created, ") << done.changed

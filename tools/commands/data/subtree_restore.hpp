@@ -7,8 +7,6 @@
 
 namespace troupe::tools {
 
-using subtrees::znode_lines;
-
 /// Each has its own session, because a session would expire while an operator reads the plan.
 subtrees::write_plan plan_on(const client_options&, subtrees::write_request);
 void execute_on(const client_options&, const subtrees::write_plan&);

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
-#include <sstream>
 #include <system_error>
 
+#include "base/secret_file.hpp"
 #include "server/config/key_reference.hpp"
 #include "tools/commands/commands.hpp"
 
@@ -67,11 +67,7 @@ int write_manual(const CLI::App& app, const std::filesystem::path& directory) {
 }
 
 int update_reference(const CLI::App& app, const std::filesystem::path& page) {
-  const std::ifstream in(page);
-  if (!in) throw usage_error("cannot read " + page.string() + ": " + std::generic_category().message(errno));
-  std::ostringstream text;
-  text << in.rdbuf();
-  return write(page, with_current_tables(app, text.str())) ? 0 : 1;
+  return write(page, with_current_tables(app, read_text_file(page))) ? 0 : 1;
 }
 
 }  // namespace troupe::tools

@@ -1,5 +1,6 @@
 #include "tools/operations/data/subtree.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -18,16 +19,13 @@ void add_znode(subtree& to, znode_line line, const zk::stat& stat) {
     ++to.ephemerals;
     return;
   }
-  const auto path = line.path;
-  to.czxids[path] = stat.czxid;
-  to.versions[path] = {stat.version, stat.aversion};
-  to.znodes.emplace(path, std::move(line));
+  auto path = line.path;
+  to.znodes.emplace(std::move(path), present_znode{std::move(line), stat.czxid, stat.version, stat.aversion});
 }
 
 /// With `permissions`, a masked ACL is an error.
-subtree collect_subtree(zkclient::znode_client& from, const std::string& top, zkclient::permission_check* permissions,
-                        const std::function<void(znode_line&)>& on_read = {}) {
-  subtree out;
+void for_each_znode(zkclient::znode_client& from, const std::string& top, zkclient::permission_check* permissions,
+                    const std::function<void(zkclient::walked_znode&)>& take) {
   for (zkclient::subtree_walk walk(top, {.permissions = permissions}); !walk.is_done();) {
     for (auto& znode : walk.next_batch(from)) {
       if (znode.error == zk::err::no_node) continue;
@@ -36,18 +34,21 @@ subtree collect_subtree(zkclient::znode_client& from, const std::string& top, zk
         throw std::runtime_error(znode.line.path +
                                  ": its complete ACL cannot be read without ADMIN permission. Log in as a user who "
                                  "has that permission, or as a superuser (--auth, --jaas or --tls-certificate)");
-      if (on_read && znode.stat.ephemeral_owner == 0) on_read(znode.line);
-      add_znode(out, std::move(znode.line), znode.stat);
+      take(znode);
     }
   }
-  return out;
 }
 
 }  // namespace
 
 subtree read_what_is_there(zkclient::znode_client& from, const std::string& top,
                            const std::function<void(znode_line&)>& on_read) {
-  return collect_subtree(from, top, nullptr, on_read);
+  subtree out;
+  for_each_znode(from, top, nullptr, [&](zkclient::walked_znode& znode) {
+    if (znode.stat.ephemeral_owner == 0) on_read(znode.line);
+    add_znode(out, std::move(znode.line), znode.stat);
+  });
+  return out;
 }
 
 refusal refused(const std::string& path, const std::string& doing, zk::err e) {
@@ -72,9 +73,18 @@ void read_znode(zkclient::znode_client& from, const std::string& path, subtree& 
   });
 }
 
-subtree read_subtree(zkclient::znode_client& from, zkclient::permission_check& permissions, const std::string& top) {
-  auto out = collect_subtree(from, top, &permissions);
-  if (!out.znodes.contains(top) && out.ephemerals == 0) throw std::runtime_error(top + ": there is no such znode");
+listed_subtree read_subtree(zkclient::znode_client& from, zkclient::permission_check& permissions,
+                            const std::string& top) {
+  listed_subtree out;
+  for_each_znode(from, top, &permissions, [&](zkclient::walked_znode& znode) {
+    if (znode.stat.ephemeral_owner != 0)
+      ++out.ephemerals;
+    else
+      out.znodes.push_back(std::move(znode.line));
+  });
+  if (out.znodes.empty() && out.ephemerals == 0) throw std::runtime_error(top + ": there is no such znode");
+  std::sort(out.znodes.begin(), out.znodes.end(),
+            [](const znode_line& a, const znode_line& b) { return tree::walk_order()(a.path, b.path); });
   return out;
 }
 

@@ -288,10 +288,11 @@ void require_current(const write_plan& plan, zkclient::znode_client& to) {
   const auto check = [&](const std::string& path, bool is_removal) {
     to.exists(path, [&plan, path, is_removal](zk::err error, const zk::stat& stat) {
       if (error != zk::err::ok && error != zk::err::no_node) throw refused(path, "read", error);
-      const bool was_present = plan.present.znodes.contains(path);
+      const auto was = plan.present.znodes.find(path);
+      const bool was_present = was != plan.present.znodes.end();
       if (error == zk::err::no_node && (is_removal || !was_present)) return;
-      if (error == zk::err::ok && was_present && stat.czxid == plan.present.czxids.at(path) &&
-          std::pair(stat.version, stat.aversion) == plan.present.versions.at(path))
+      if (error == zk::err::ok && was_present && stat.czxid == was->second.czxid &&
+          stat.version == was->second.version && stat.aversion == was->second.aversion)
         return;
       if (stat.ephemeral_owner != 0) throw taken_by_ephemeral(path);
       throw refusal(refusal_cause::changed_meanwhile, path,
@@ -305,7 +306,7 @@ void require_current(const write_plan& plan, zkclient::znode_client& to) {
 }
 
 void send_removal(const write_plan& plan, const std::string& path, zkclient::znode_client& to) {
-  to.remove(path, plan.present.versions.at(path).first, [path](zk::err error) {
+  to.remove(path, plan.present.znodes.at(path).version, [path](zk::err error) {
     if (error == zk::err::not_empty)
       throw refusal(refusal_cause::has_other_children, path,
                     ": cannot be deleted: it has ephemeral descendants, or new ones");
@@ -317,7 +318,7 @@ void send_removal(const write_plan& plan, const std::string& path, zkclient::zno
 void set_acls(const write_plan& plan, const std::set<std::string>& paths, zkclient::znode_client& to) {
   to.wait();
   for (const auto& path : paths)
-    to.set_acl(path, plan.writes.at(path).acl, plan.present.versions.at(path).second, [path](zk::err error) {
+    to.set_acl(path, plan.writes.at(path).acl, plan.present.znodes.at(path).aversion, [path](zk::err error) {
       // An empty container is deleted as soon as its counter is raised.
       if (error != zk::err::ok && error != zk::err::no_node) throw refused(path, "given its ACL", error);
     });
@@ -329,7 +330,8 @@ void set_acls(const write_plan& plan, const std::set<std::string>& paths, zkclie
 std::vector<std::string> write_plan::name_conflicts(zxid_t zxid) const {
   std::vector<std::string> paths;
   for (const auto& write : writes)
-    if (present.znodes.contains(write.first) && present.czxids.at(write.first) > zxid) paths.push_back(write.first);
+    if (present.znodes.contains(write.first) && present.znodes.at(write.first).czxid > zxid)
+      paths.push_back(write.first);
   return paths;
 }
 
@@ -357,7 +359,7 @@ void execute(const write_plan& plan, zkclient::znode_client& to) {
       if (!line.states_acl) znode.acl = zkclient::acl_for_child(line.acl);
       to.create(znode, must_succeed(path, "created"));
     } else if (now->second.data != line.data) {
-      to.set_data(path, line.data, plan.present.versions.at(path).first, must_succeed(path, "written"));
+      to.set_data(path, line.data, now->second.version, must_succeed(path, "written"));
     }
   }
   for (const auto& path : plan.late_removals) send_removal(plan, path, to);
