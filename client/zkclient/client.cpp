@@ -275,7 +275,9 @@ void client::take_frame() {
 
 void client::send(zk::op op, const std::function<void(jute::writer&)>& body, answer then) {
   connected();
-  while (waiting_.size() >= most_waiting) take_frame();
+  // Each wait sends what is queued. With room for only one more request, every request would cost a system call on both sides.
+  if (waiting_.size() >= most_waiting)
+    while (waiting_.size() > most_waiting / 2) take_frame();
   last_xid_ = std::max(last_xid_ + 1, first_xid_for_limit_errors);
   queue_request(last_xid_, op, body);
   waiting_.push_back(std::move(then));

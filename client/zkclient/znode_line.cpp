@@ -4,6 +4,7 @@
 
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/plain_text.hpp"
 #include "base/printable.hpp"
 #include "client/zkclient/requests.hpp"
 #include "schema/expiring.hpp"
@@ -37,7 +38,7 @@ std::string json_of(const znode_line& line, const zk::stat* stat) {
   out["path"] = line.path;
   if (!line.data)
     out["data"] = nullptr;
-  else if (quoted_text(*line.data))
+  else if (is_utf8(*line.data))
     out["data"] = *line.data;
   else
     out["base64"] = to_base64(*line.data);

@@ -1,6 +1,7 @@
 #include "cluster/tree/walk.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 namespace troupe::tree {
 
@@ -23,6 +24,12 @@ void walk(const database& db, std::string_view top,
 }
 
 bool walk_order::operator()(std::string_view a, std::string_view b) const {
+  // Neighbours in a map share long prefixes, which words skip faster than bytes.
+  constexpr std::size_t word = 8;
+  while (a.size() >= word && b.size() >= word && std::memcmp(a.data(), b.data(), word) == 0) {
+    a.remove_prefix(word);
+    b.remove_prefix(word);
+  }
   const auto [at, other] = std::mismatch(a.begin(), a.end(), b.begin(), b.end());
   if (at == a.end() || other == b.end()) return other != b.end();
   // A slash ends a name, and a name stands before those that it begins.

@@ -76,6 +76,14 @@ class LargeSubtrees(SingleNodeTest):
         self.assertIn("Insufficient permission : /a/n0005", self.shell("setAcl", "-R", "/a", "ip:127.0.0.1:cdrwa", code=1))
         self.assertNotIn("127.0.0.1", self.exported("/a/n1000"))
 
+    def test_an_import_does_not_look_below_a_missing_znode(self):
+        self.fill({"path": "/b/same"}, {"path": "/b/changed", "data": "old"})
+        paths = [f"/a/directory/n{i:04}" for i in range(1500)] + ["/b/changed", "/b/new", "/b/same"]
+        file = self.write("".join(json.dumps({"path": path, "data": ""}) + "\n" for path in paths), "lines")
+        _, out, err = harness.run("import", file, "--server=%s:%d" % self.proxy.address)
+        self.assertIn("1503 created, 1 changed, 1 as they were", out, err)
+        self.assertLessEqual(self.traffic.count(b"/a/directory/n1499"), 2)  # its create, and the reply
+
     def test_a_search_reads_data_while_it_walks(self):
         paths = [f"/a/n{i:04}" for i in range(2100)] + ["/a/z/last-leaf"]
         self.fill(*({"path": path, "data": "needle" if i % 3 == 0 else "hay"} for i, path in enumerate(paths)))

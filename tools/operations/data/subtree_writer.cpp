@@ -30,6 +30,12 @@ bool is_readable_by_all(const zk::acl_list& acl) {
          });
 }
 
+/// The parent of `path` must have been looked up for `present`.
+bool has_missing_parent(const subtree& present, const std::string& path) {
+  const auto parent = tree::parent_of(path);
+  return parent.size() > 1 && !present.znodes.contains(std::string(parent));
+}
+
 class write_planner {
  public:
   write_planner(zkclient::znode_client& to, zkclient::permission_check& permissions)
@@ -84,9 +90,11 @@ class write_planner {
 
   void read_present(znode_lines& all) {
     constexpr std::size_t batch_bytes = std::size_t{4} << 20;
+    constexpr std::size_t batch_znodes = 1'000;
     for (auto next = all.begin(); next != all.end();) {
       auto first = next;
-      for (std::size_t bytes = 0; next != all.end() && bytes < batch_bytes; ++next) {
+      for (std::size_t bytes = 0, count = 0; next != all.end() && bytes < batch_bytes && count < batch_znodes;
+           ++next, ++count) {
         if (!there_.znodes.contains(next->first)) read_znode(to_, next->first, there_);
         if (next->second.data) bytes += next->second.data->size();
       }
@@ -94,6 +102,8 @@ class write_planner {
       for (; first != next; ++first)
         if (const auto now = there_.znodes.find(first->first); now != there_.znodes.end())
           drop_equal_data(all, now->second);
+      // Parents come first, so that of `next` is known. Nothing exists below a missing znode.
+      while (next != all.end() && has_missing_parent(there_, next->first)) ++next;
     }
   }
 
@@ -300,7 +310,9 @@ void require_current(const write_plan& plan, zkclient::znode_client& to) {
                     "the command again");
     });
   };
-  for (const auto& write : plan.writes) check(write.first, false);
+  // The check that a new znode is still missing covers its descendants.
+  for (const auto& write : plan.writes)
+    if (!has_missing_parent(plan.present, write.first)) check(write.first, false);
   for (const auto& path : plan.removals) check(path, true);
   to.wait();
 }
