@@ -17,6 +17,10 @@ if(TARGET troupe_client)
   target_link_libraries(fleet_bench PRIVATE troupe_client troupe_warnings)
   # With glibc's allocator its 10,000 handshakes take a sixth longer, and the nodes wait for them.
   target_link_libraries(fleet_bench PRIVATE ${jemalloc_LDFLAGS})
+  add_executable(feature_bench EXCLUDE_FROM_ALL feature_bench.cpp)
+  target_link_libraries(feature_bench PRIVATE troupe::named troupe::testing troupe::plugin_testing troupe_warnings)
+  troupe_add_plugin(feature_plugin feature_plugin.cpp ACTORS)
+  set_target_properties(feature_plugin PROPERTIES PREFIX "" EXCLUDE_FROM_ALL ON)
 endif()
 
 # What `./dev bench` runs; only the TLS of zkload uses code of the product. tests/tools/bench.py keeps the load generator working.

@@ -8,6 +8,7 @@ import signal
 import sys
 
 import chart
+import features
 import isolation
 import points
 import recovery
@@ -34,6 +35,7 @@ def arguments():
                     "ZOOKEEPER_VERSION in the environment names another release." % servers.ZOOKEEPER_VERSION,
         epilog="\n".join("%-13s %s" % (group, " ".join(members)) for group, members in points.SELECTIONS.items()) +
         "\n\n./dev bench isolation --help: one client's latency during floods and faults"
+        "\n./dev bench features --help: every subcommand, HTTP route and C++ interface at two sizes"
         "\n./dev bench recovery --help: restarts, joins, backups and restores of large trees"
         "\n./dev bench workloads --help: models of eight applications, with limited memory and bandwidth")
     parser.add_argument("points", nargs="*", metavar="POINT", help="a point or a group from the list below (headline fill alone failover instructions)")
@@ -151,6 +153,8 @@ def main():
         return workloads.main(sys.argv[2:])
     if sys.argv[1:2] == ["recovery"]:
         return recovery.main(sys.argv[2:])
+    if sys.argv[1:2] == ["features"]:
+        return features.main(sys.argv[2:])
     how = arguments()
     print("Measuring on %s." % servers.this_cpu())
     failed, fallen = [], []
