@@ -32,8 +32,26 @@ bool checks_acl_of_exists(const server_report& server) {
 /// In earlier versions of ZooKeeper, an observer counts when a leader looks for its quorum.
 bool can_be_mirrored(const std::string& version) {
   const auto number = parse_version(version);
-  return (number >= std::array{3, 4, 13} && number < std::array{3, 5, 0}) ||
-         (number >= std::array{3, 5, 4} && number < std::array{3, 10, 0});
+  return (number >= std::array{3, 4, 13} && number < std::array{3, 5, 0}) || number >= std::array{3, 5, 4};
+}
+
+/// ZOOKEEPER-4915.
+bool deletes_unused_containers(const server_report& server) {
+  return parse_version(server.version) >= std::array{3, 10, 0};
+}
+
+void advise_on_version(const server_report& server, advice& to) {
+  const auto number = parse_version(server.version);
+  const auto has_version = server.address + " has the version " + server.version;
+  if (number[0] == 0)
+    to.obstacles.push_back(server.address + " reports the version '" + server.version +
+                           "', which is not one of ZooKeeper's. Name ZooKeeper's client ports in --zookeeper");
+  else if (!can_be_mirrored(server.version))
+    to.obstacles.push_back(has_version + "; Troupe mirrors 3.4.13, 3.4.14, and 3.5.4 or later. " +
+                           "Upgrade it, or use `troupe import`");
+  else if (number >= std::array{3, 11, 0})
+    to.warnings.push_back(has_version + ", but this release of Troupe was tested only up to ZooKeeper 3.10. " +
+                          "Use a newer release of Troupe, or rehearse the migration on a copy of the ensemble");
 }
 
 void advise_on_servers(const std::vector<server_report>& servers, advice& to) {
@@ -55,10 +73,7 @@ void advise_on_servers(const std::vector<server_report>& servers, advice& to) {
                              "`troupe import`");
     else if (server.mode == "read-only")
       to.obstacles.push_back(server.address + " has no quorum. Repair the ensemble first");
-    if (!can_be_mirrored(server.version))
-      to.obstacles.push_back(server.address + " has the version " + server.version +
-                             "; Troupe mirrors 3.4.13 and later, and 3.5.4 to 3.9. " +
-                             "Upgrade it, or use `troupe import`");
+    advise_on_version(server, to);
   }
 }
 
@@ -217,6 +232,10 @@ advice advise(const ensemble_survey& survey, const std::optional<node_settings>&
   }
   advise_on_settings(survey, node, out);
   advise_on_logins(survey, node, out);
+  if (std::ranges::any_of(survey.servers, deletes_unused_containers) && !(node && node->deletes_unused_containers))
+    out.settings.emplace_back(
+        "set unused-container-timeout = 300s: by default this ZooKeeper deletes a container that never had a child "
+        "after that time, but a node keeps it");
   if (!survey.tree) return out;
   advise_on_tree(*survey.tree, out);
   if (survey.tree->restricted != 0 && !std::ranges::all_of(survey.servers, checks_acl_of_exists))

@@ -21,6 +21,7 @@ struct node_settings {
   std::uint64_t memory_bytes = 0;  ///< 0: unknown
   std::uint64_t max_request_bytes = 0;
   bool demands_login = false;
+  bool deletes_unused_containers = false;
 };
 
 advice advise(const ensemble_survey&, const std::optional<node_settings>& = {});

@@ -174,6 +174,8 @@ constexpr key_row all_rows[] = {
      "at `max-outstanding` the node stops reading from clients, and drops no request"},
     {"largeRequestMaxBytes largeRequestThreshold", file_or_flag, no_effect,
      "the bytes of all requests in progress are limited by `memory`"},
+    {"multiRead.maxOps multiRead.maxResponseBytes", file_or_flag, no_effect,
+     "a multiRead may have any number of operations, and its reply has [a fixed limit](clients.md#connection-limits)"},
     {"netty.server.outstandingHandshake.limit outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes "
      "ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis", file_or_flag, no_effect,
      "TLS handshakes run on a separate thread, with their own limits on number and time"},
@@ -191,6 +193,7 @@ constexpr key_row all_rows[] = {
     {"IPAuthenticationProvider.usexforwardedfor", file_or_flag, no_effect, "the scheme `ip` uses the address of the connection"},
     {"admin.idleTimeout metricsProvider.numWorkerThreads metricsProvider.maxQueueSize metricsProvider.workerShutdownTimeoutMs",
      file_or_flag, no_effect, "the HTTP ports have fixed timeouts and threads"},
+    {"admin.httpVersion", file_or_flag, no_effect, "the HTTP port speaks HTTP/1.1"},
     {"requireClientAuthScheme", file_or_flag, no_effect,
      "ZooKeeper ignores it too; `sessionRequireClientSASLAuth=true` rejects clients that have not logged in"},
     {"jaasLoginRenew", file_or_flag, no_effect, "a node needs no ticket of its own"},

@@ -5,6 +5,7 @@
 
 #include "base/text.hpp"
 #include "client/zkclient/four_letter_words.hpp"
+#include "tools/shell/arguments.hpp"
 #include "tools/shell/paths.hpp"
 
 namespace troupe::tools::cli {
@@ -114,6 +115,9 @@ session::session(session_options options, listener to) : options_(std::move(opti
 }
 
 void session::open(const std::string& servers) {
+  if (servers.starts_with("dns-srv://"))
+    throw command_error("'" + servers +
+                        "': this shell looks up no SRV records; name the servers as HOST:PORT,HOST:PORT");
   close();
   if (options_.is_tls_implicit && servers != options_.servers) options_.tls = {};
   options_.servers = servers;

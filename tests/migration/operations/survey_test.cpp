@@ -66,10 +66,23 @@ TEST_CASE("A member list is read in each form of Java's properties") {
   CHECK_THROWS_WITH(parse_member_list("server.x=a:1:2"), doctest::Contains("invalid key server.x"));
 }
 
+TEST_CASE("A node should delete unused containers if its ZooKeeper does") {
+  const auto* key = "unused-container-timeout";
+  CHECK(has_line_with(advise(surveyed("3.10.0")).settings, key));
+  CHECK_FALSE(has_line_with(advise(surveyed("3.9.7")).settings, key));
+  CHECK_FALSE(has_line_with(
+      advise(surveyed("3.10.0"), node_settings{.limits = {}, .deletes_unused_containers = true}).settings, key));
+}
+
 TEST_CASE("Only an ensemble with a quorum and a supported version can be mirrored") {
-  for (const auto* version : {"3.4.13", "3.5.4", "3.9.9"}) CHECK(advise(surveyed(version)).obstacles.empty());
-  for (const auto* version : {"3.4.12", "3.5.3", "3.10.0", ""})
-    CHECK(has_line_with(advise(surveyed(version)).obstacles, "has the version"));
+  for (const auto* version : {"3.4.13", "3.5.4", "3.9.9", "3.10.0", "3.11.0", "4.0.0"})
+    CHECK(advise(surveyed(version)).obstacles.empty());
+  for (const auto* version : {"3.4.12", "3.5.3"})
+    CHECK(has_line_with(advise(surveyed(version)).obstacles, "Upgrade it"));
+  for (const auto* version : {"", "v25.3"})
+    CHECK(has_line_with(advise(surveyed(version)).obstacles, "not one of ZooKeeper's"));
+  CHECK(advise(surveyed("3.10.9")).warnings.empty());
+  CHECK(has_line_with(advise(surveyed("3.11.0")).warnings, "tested only up to ZooKeeper 3.10"));
   CHECK(has_line_with(advise(surveyed("3.8.0", "standalone")).obstacles, "is standalone"));
   CHECK(has_line_with(advise(surveyed("3.8.0", "read-only")).obstacles, "no quorum"));
   auto survey = surveyed();

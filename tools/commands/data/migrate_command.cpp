@@ -110,7 +110,8 @@ std::optional<migration::node_settings> node_settings_of(const migrate_options& 
                                    static_cast<std::int64_t>(config.max_client_connections)},
                                   config.memory_bytes,
                                   config.max_request_bytes,
-                                  may_mirror_closed_zookeeper(config)};
+                                  may_mirror_closed_zookeeper(config),
+                                  config.unused_container_timeout_ms != 0};
 }
 
 int verify_mirror(const migrate_options& o) {

@@ -43,6 +43,10 @@ void print_requirements(const commit::way_back_answer& now, const way_back_optio
   else if (o.max_request_bytes > limit + 1)
     std::cout << "  - The nodes accept larger znodes than ZooKeeper's default: start it with -Djute.maxbuffer="
               << o.max_request_bytes << ".\n";
+  std::cout << "  - Since 3.9.7, ZooKeeper refuses a multiRead of more than 1,000 operations, unless you raise "
+               "multiRead.maxOps.\n"
+            << "  - Since 3.10, ZooKeeper deletes a container that never had a child, unless you start it with "
+               "-Dznode.container.maxNeverUsedIntervalMs=0.\n";
 }
 
 void print_chart_rollback() {
