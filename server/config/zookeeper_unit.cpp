@@ -79,25 +79,28 @@ void jvm_flags::add_argument(const std::string& argument) {
   properties[property.key] = property.value;
 }
 
-void jvm_flags::add_exact_text(const std::string& text, bool is_file) {
+std::vector<std::string> split_jvm_arguments(const std::string& text, bool is_argument_file) {
+  std::vector<std::string> words;
   std::string word;
   char quote = 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
     const char letter = text[at];
-    if (quote != 0 && is_file && letter == '\\' && at + 1 < text.size())
+    if (quote != 0 && is_argument_file && letter == '\\' && at + 1 < text.size())
       word += text[++at];
     else if (quote != 0 && letter == quote)
       quote = 0;
     else if (quote == 0 && (letter == '"' || letter == '\''))
       quote = letter;
-    else if (quote == 0 && is_file && letter == '#' && word.empty())
+    else if (quote == 0 && is_argument_file && letter == '#' && word.empty())
       at = std::min(text.find('\n', at), text.size());
     else if (quote == 0 && std::string_view(" \t\r\n").find(letter) != std::string_view::npos)
-      add_argument(std::exchange(word, {}));
+      words.push_back(std::exchange(word, {}));
     else
       word += letter;
   }
-  add_argument(word);
+  words.push_back(word);
+  std::erase(words, "");
+  return words;
 }
 
 bool affects_node(const std::string& property) {

@@ -16,9 +16,10 @@ struct jvm_flags {
 
   /// One argument of the JVM, as it is.
   void add_argument(const std::string&);
-  /// The flags in a variable that the JVM reads itself, or in an argument file (`is_file`). No shell expands these.
-  void add_exact_text(const std::string&, bool is_file);
 };
+
+/// The arguments in a text that Java splits itself, so that no shell expands them. Only an @FILE has comments and escapes.
+std::vector<std::string> split_jvm_arguments(const std::string& text, bool is_argument_file = false);
 
 /// Whether a node would act on this system property, or refuse it.
 bool affects_node(const std::string& property);

@@ -43,6 +43,16 @@ class DemandsLogin(MigratingMachines):
         return [program, self.FLAG, "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", *arguments]
 
 
+class FlagsInFiles(MigratingMachines):
+    """The launcher expands the @FILE in its variable, and the JVM then reads the file of options that this one names."""
+
+    def command(self, zoo_cfg):
+        arguments, options = zoo_cfg.with_name("arguments"), zoo_cfg.with_name("options")
+        arguments.write_text(f"# a comment\n-XX:VMOptionsFile={options}\n")
+        options.write_text("-Dzookeeper.maxCnxns=77\n")
+        return ["env", f"JDK_JAVA_OPTIONS=@{arguments}", *super().command(zoo_cfg)]
+
+
 class DynamicLayout(MigratingMachines):
     """Three voters and an observer in a dynamic configuration. The ids begin with 0."""
 
@@ -123,7 +133,7 @@ class ServerDown(WayInCase):
         self.passed = True
 
 
-class Logins(WayInCase):
+class Flags(WayInCase):
     def test_the_node_must_demand_the_login_that_only_zookeepers_process_shows(self):
         machines = DemandsLogin(2)
         self.addCleanup(lambda: machines.close(failed=not self.passed))
@@ -134,6 +144,16 @@ class Logins(WayInCase):
         self.assertIn(refusal, machines.migrate("in", 1, "--no-service", code=2))
         machines.migrate("in", 1, "--no-service", DemandsLogin.FLAG)
         self.assertEqual(list(machines.data(1).glob("*.json")), [])
+        self.passed = True
+
+    def test_the_dry_run_reads_the_files_from_which_java_takes_flags(self):
+        machines = FlagsInFiles(1)
+        self.addCleanup(lambda: machines.close(failed=not self.passed))
+        machines.up()
+        dry_run = "in", 1, "--no-service", "--dry-run"
+        self.assertRegex(machines.migrate(*dry_run), "ZooKeeper has these system properties.*zookeeper.maxCnxns")
+        machines.path(1, "options").unlink()
+        self.assertIn("put that file back", machines.migrate(*dry_run, code=2))
         self.passed = True
 
 

@@ -15,8 +15,6 @@ CANCEL = f"systemctl disable --now troupe && {MIGRATE} --cancel --yes"
 UNIT = "[Service]\nUser=zookeeper\nWorkingDirectory=/opt/zookeeper\nExecStart=/opt/zookeeper/start\n[Install]\nWantedBy=multi-user.target\n"
 # The path of the JAAS file begins at the server's working directory.
 LOGIN_FLAGS = "-Djava.security.auth.login.config=conf/jaas.conf -Dzookeeper.sessionRequireClientSASLAuth=true"
-# The JVM also reads the flags in this file, which nothing but its behaviour reveals to the command.
-HIDDEN_FLAGS = "-XX:VMOptionsFile=/opt/zookeeper/conf/options"
 # A node that has run without the service, and keeps its data in dataDir.
 WITHOUT_SERVICE = f"{MIGRATE} --dry-run && systemctl disable --now zookeeper && {MIGRATE} --no-service --yes"
 
@@ -46,6 +44,11 @@ class FromOneServer(MachinesTest):
         self.on("chmod +x /opt/zookeeper/start && systemctl restart zookeeper")
         self.machines.wait_for_all()
 
+    def restart_zookeeper_with_hidden_flags(self):
+        """The file is emptied after the JVM has read it, so only the server's behaviour reveals the flags to the command."""
+        self.restart_zookeeper("-XX:VMOptionsFile=/tmp/options", before="cat conf/options > /tmp/options")
+        self.on("truncate --no-create --size=0 /tmp/options")
+
     def assert_serving(self, unit, demands_login=False):
         self.machines.wait_for_all()
         self.on(f"systemctl is-active {unit}")
@@ -57,7 +60,7 @@ class FromOneServer(MachinesTest):
         self.machines.wait_for_all()
 
     def test_the_node_is_never_more_open_than_zookeeper(self):
-        self.restart_zookeeper(HIDDEN_FLAGS)
+        self.restart_zookeeper_with_hidden_flags()
         self.assertIn("the node would admit it", self.on(SWAP, succeeds=False))
         self.assert_serving("zookeeper", demands_login=True)
 
@@ -99,7 +102,7 @@ class FromOneServer(MachinesTest):
 
     def test_a_swap_that_was_killed_during_the_stop_can_be_undone_or_continued(self):
         self.on("ln -sfr /opt/zookeeper/zookeeper.service /etc/systemd/system && systemctl daemon-reload")
-        self.restart_zookeeper(HIDDEN_FLAGS)
+        self.restart_zookeeper_with_hidden_flags()
         # The command gets the signal of a lost SSH connection while systemd stops ZooKeeper, and the next run begins during that stop.
         self.machines.write(1, "/etc/systemd/system/zookeeper.service.d/hang-up.conf",
                             "[Service]\nExecStop=-+/bin/sh -c 'xargs kill -HUP < /run/swap.pid && rm /run/swap.pid && sleep 3'\n")

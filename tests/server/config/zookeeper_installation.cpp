@@ -72,8 +72,9 @@ TEST_CASE("only properties that a node honours or refuses affect it") {
 
 TEST_CASE("the values in the JVM's own variables and argument files are exact") {
   jvm_flags flags;
-  flags.add_exact_text("-Da=pa$$word '-Db=two words' -Dc=\"x#y\"", false);
-  flags.add_exact_text("# -Dcomment=1\r\n-Dd=\"say \\\"hi\\\"\" -De=1\r\n", true);
+  for (const auto& one : split_jvm_arguments("-Da=pa$$word '-Db=two words' -Dc=\"x#y\"")) flags.add_argument(one);
+  for (const auto& one : split_jvm_arguments("# -Dcomment=1\r\n-Dd=\"say \\\"hi\\\"\" -De=1\r\n", true))
+    flags.add_argument(one);
   CHECK(flags.properties ==
         property_map{{"a", "pa$$word"}, {"b", "two words"}, {"c", "x#y"}, {"d", "say \"hi\""}, {"e", "1"}});
 }

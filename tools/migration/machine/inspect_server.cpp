@@ -32,20 +32,42 @@ std::string variable_of_process(pid_t id, const std::string& name) {
   return {};
 }
 
-/// In the order in which the JVM applies them.
+constexpr std::string_view argument_file_prefix = "@";
+constexpr std::string_view options_file_prefix = "-XX:VMOptionsFile=";
+
+/// Replaces each argument that begins with `prefix` by the arguments in the file that it names.
+std::vector<std::string> with_files_expanded(const std::vector<std::string>& arguments, std::string_view prefix,
+                                             const std::filesystem::path& working_dir) {
+  std::vector<std::string> expanded;
+  for (const auto& argument : arguments) {
+    if (!argument.starts_with(prefix)) {
+      expanded.push_back(argument);
+      continue;
+    }
+    const auto file = read_configuration_file(working_dir / argument.substr(prefix.size()));
+    if (!file.error.empty())
+      throw refused(file.error + ". ZooKeeper was started with " + argument +
+                    ", so the node could lose settings; put that file back, or restart ZooKeeper without it");
+    const auto inside = split_jvm_arguments(file.text, prefix == argument_file_prefix);
+    expanded.insert(expanded.end(), inside.begin(), inside.end());
+  }
+  return expanded;
+}
+
+/// In the order in which the JVM applies them. Only the launcher expands an @FILE, and it reads two of the four sources.
 jvm_flags flags_of_process(pid_t id) {
   std::error_code hidden;
   const auto working_dir = std::filesystem::read_symlink(folder_of_process(id) / "cwd", hidden);
   jvm_flags flags;
-  flags.add_exact_text(variable_of_process(id, "JAVA_TOOL_OPTIONS"), false);
-  flags.add_exact_text(variable_of_process(id, "JDK_JAVA_OPTIONS"), false);
-  for (const auto& argument : actors::arguments_of_process(id)) {
-    if (argument.starts_with('@'))
-      flags.add_exact_text(read_configuration_file(working_dir / argument.substr(1)).text, true);
-    else
+  const auto in_variable = [id](const char* name) { return split_jvm_arguments(variable_of_process(id, name)); };
+  const auto add = [&](const std::vector<std::string>& arguments) {
+    for (const auto& argument : with_files_expanded(arguments, options_file_prefix, working_dir))
       flags.add_argument(argument);
-  }
-  flags.add_exact_text(variable_of_process(id, "_JAVA_OPTIONS"), false);
+  };
+  add(in_variable("JAVA_TOOL_OPTIONS"));
+  add(with_files_expanded(in_variable("JDK_JAVA_OPTIONS"), argument_file_prefix, working_dir));
+  add(with_files_expanded(actors::arguments_of_process(id), argument_file_prefix, working_dir));
+  add(in_variable("_JAVA_OPTIONS"));
   // A relative path begins at the server's working directory, and not at the operator's.
   for (auto& [name, value] : flags.properties) {
     const bool names_file = name.starts_with("java.security.") || name.ends_with(".location") || name.ends_with("Path");
