@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hex.hpp"
 #include "cluster/commit/ask_by_create.hpp"
 #include "cluster/members/member_lines.hpp"
 #include "cluster/tree/path.hpp"
@@ -36,12 +37,13 @@ msg::subtree_access check_access(const tree::database& db, const msg::subtree_wa
 }  // namespace
 
 commit_actor::commit_actor(caf::actor_config& cfg, caf::execution_unit* host, commit_settings settings,
-                           const environment& env, commit_files& files, commit_stats& stats,
+                           const environment& env, commit_files& files, commit_stats& stats, event_log events,
                            std::unique_ptr<tree::database> db)
     : isolated_actor(cfg, host, "commit"),
       settings_(std::move(settings)),
       env_(env),
       stats_(stats),
+      events_(events),
       processor_(settings_.processor, std::move(db), env.wall_ms(), settings_.types),
       setup_(settings_.setup),
       checkpoints_(settings_.checkpoints,
@@ -477,12 +479,25 @@ void commit_actor::log_warnings() {
   if (const auto line = client_warnings_.take_line(env_.monotonic_ms())) spdlog::warn(*line);
 }
 
+void commit_actor::report_clients_ahead() {
+  for (const auto& client : effects_.clients_ahead) {
+    if (client.session == 0) continue;
+    events_.add_of_session(
+        client.session,
+        fmt::format("was refused: its client at {} has seen zxid {}, but the data of this node ends at {}",
+                    client.address, to_hex(client.seen_zxid), to_hex(processor_.database().zxid())));
+  }
+  stats_.last_client_ahead.set(effects_.clients_ahead.back());
+  stats_.clients_ahead += effects_.clients_ahead.size();
+}
+
 void commit_actor::dispatch() {
   update_stats();  // before the replies, so that the metrics include whatever a client has been told
   if (processor_.database().zxid() != 0 && !std::exchange(announced_data_, true)) to_.links.send(msg::has_data{});
   auto& e = effects_;
   if (e.memory_refusals != 0) stats_.writes_refused += e.memory_refusals;
   log_warnings();
+  if (!e.clients_ahead.empty()) report_clients_ahead();
   if (!e.audit.empty() && to_.audit) to_.audit(std::exchange(e.audit, {}));
   if (!e.questions.empty() && !to_.node_actors)  // the configuration names none
     for (auto& q : std::exchange(e.questions, {}))

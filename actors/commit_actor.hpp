@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "actors/admin/core_stats.hpp"
+#include "actors/admin/recent_events.hpp"
 #include "actors/admin/report_sources.hpp"
 #include "actors/common/data_files.hpp"
 #include "actors/common/environment.hpp"
@@ -60,7 +61,7 @@ struct commit_recipients {
 class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
  public:
   commit_actor(caf::actor_config&, caf::execution_unit* host, commit_settings, const environment&, commit_files&,
-               commit_stats&, std::unique_ptr<tree::database>);
+               commit_stats&, event_log, std::unique_ptr<tree::database>);
   caf::behavior make_behavior() override;
 
   /// For the simulator's invariants, which ask between two messages.
@@ -108,6 +109,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void advance_checkpoint();
   void update_stats();
   void log_warnings();
+  void report_clients_ahead();
   void announce_hold();
   void probe_zookeeper();
   void on_release(const msg::peer_release&);
@@ -124,6 +126,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   const commit_settings settings_;
   const environment& env_;
   commit_stats& stats_;
+  event_log events_;
   commit::commit_processor processor_;
   commit::effects effects_;
   commit::ensemble_setup setup_;

@@ -53,6 +53,7 @@ caf::behavior watch_notifier_actor::make_behavior() {
         watch_memory_.on_tick(to_.resources, notifier_.watch_bytes());
         event_memory_.on_tick(to_.resources, notifier_.event_bytes());
         unsent_memory_.on_tick(to_.resources, notifier_.count_unsent_bytes());
+        if (top_watcher_searches_.is_due(env_.monotonic_ms())) stats_.top_watcher.set(notifier_.find_top_watcher());
         log_refused_watches();
       },
       [this](boxed<msg::turn>&) {
@@ -143,10 +144,11 @@ void watch_notifier_actor::log_refused_watches() {
   const auto refused = notifier_.watches_refused() - logged_refusals_;
   if (refused == 0 || !memory_warnings_.is_due(env_.monotonic_ms())) return;
   logged_refusals_ += refused;
-  const auto text = fmt::format(
-      "refused {} watches (SYSTEMERROR): watches take {} MiB, and this node has no room for more; "
-      "find their clients with `wchc`, or raise `memory`",
-      refused, notifier_.watch_bytes() >> 20);
+  auto text = fmt::format("refused {} watches (SYSTEMERROR): watches take {} MiB, and this node has no room for more",
+                          refused, notifier_.watch_bytes() >> 20);
+  if (const auto top = notifier_.find_top_watcher(); top.watches != 0)
+    text += fmt::format("; the largest part, up to {} MiB, is that of {}", top.bytes >> 20, top.name());
+  text += ". Limit the watches with `troupe limit`, or raise `memory`";
   spdlog::warn(text);
   events_.add("reports: " + text);
 }

@@ -59,6 +59,7 @@ class watch_notifier_actor : public isolated_actor<notifier_inbox, notifier_reci
   const environment& env_;
   notifier_stats& stats_;
   event_log events_;
+  io::rate_limit top_watcher_searches_;
   io::rate_limit tenant_warnings_;
   io::rate_limit memory_warnings_{10'000};
   std::uint64_t logged_refusals_ = 0;

@@ -183,6 +183,25 @@ struct NodeReport {
   lowDisk @73 :DiskUsage;  # absent: the disk has room, or was not measured
   diskStopsServing @74 :Bool;
   tls @76 :TlsReport;
+  memoryBreakdown @77 :MemoryBreakdown;
+  clientsAhead @78 :ClientsAhead;
+}
+
+struct MemoryBreakdown {
+  watchBytes @0 :UInt64;
+  eventBytes @1 :UInt64;
+  bufferBytes @2 :UInt64;
+  overheadBytes @3 :UInt64;
+  topWatcherAddress @4 :Text;
+  topWatcherSession @5 :Int64;
+  topWatcherWatches @6 :UInt64;
+  topWatcherBytes @7 :UInt64;
+}
+
+struct ClientsAhead {
+  count @0 :UInt64;
+  address @1 :Text;  # of the last one
+  seenZxid @2 :Int64;
 }
 
 struct TlsReport {

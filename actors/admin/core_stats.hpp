@@ -9,9 +9,12 @@
 #include "actors/admin/current_members.hpp"
 #include "actors/admin/latency_summary.hpp"
 #include "actors/admin/other_nodes.hpp"
-#include "actors/admin/tenant_stats.hpp"
+#include "actors/admin/published.hpp"
 #include "actors/admin/totals.hpp"
 #include "base/relaxed.hpp"
+#include "cluster/commit/client_ahead.hpp"
+#include "cluster/commit/tenants/tenant_report.hpp"
+#include "cluster/watch/top_watcher.hpp"
 
 namespace troupe {
 
@@ -24,7 +27,9 @@ struct commit_stats {
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
   relaxed<std::uint64_t> voters;          ///< of the ensemble
   current_members members;
-  tenant_stats tenants;
+  published<commit::tenant_report> tenants;
+  relaxed<std::uint64_t> clients_ahead;  ///< connections, since the start
+  published<commit::client_ahead> last_client_ahead;
   published_totals namespace_reads, namespace_writes;
   batch_times committed;
 };
@@ -36,6 +41,7 @@ struct tracker_stats {
 struct notifier_stats {
   relaxed<std::uint64_t> watch_count, watched_paths, watching_connections, watch_bytes, event_bytes, watches_refused;
   relaxed<std::uint64_t> tenant_watches_refused;
+  published<watch::top_watcher> top_watcher;
   std::array<running_total, 4> fired_watches;  ///< by zk::event, less 1
 };
 

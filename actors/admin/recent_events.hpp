@@ -119,6 +119,9 @@ class event_log {
   event_log(recent_events& events) : events_(&events) {}
 
   void add(std::string text) const { events_->add(recent_event::kind::node, 0, std::move(text)); }
+  void add_of_session(session_id session, std::string text) const {
+    events_->add(recent_event::kind::session, session, std::move(text));
+  }
   void add_mishap(session_id session, std::string text) const {
     events_->add(recent_event::kind::mishap, session, std::move(text));
   }

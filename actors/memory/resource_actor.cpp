@@ -126,8 +126,9 @@ void resource_actor::log_memory(const health::memory_allowance& allowed) const {
   if (allowed.level != health::state::ok) {
     const bool is_full = allowed.level == health::state::critical;
     level = is_full ? spdlog::level::err : spdlog::level::warn;
-    text = fmt::format("memory is {}: {}. New znodes and watches are refused at {}%; delete znodes, or raise `memory`",
-                       is_full ? "full" : "nearly full", use, health::memory_budget::limit_percent);
+    const auto* remedy = use_.watches > use_.tree ? "limit the client that `troupe status` names" : "delete znodes";
+    text = fmt::format("memory is {}: {}. New znodes and watches are refused at {}%; {}, or raise `memory`",
+                       is_full ? "full" : "nearly full", use, health::memory_budget::limit_percent, remedy);
     if (allowed.reserve_bytes != 0)
       text += fmt::format(". {} MiB more are set aside for reading a value of {} MiB", allowed.reserve_bytes >> 20,
                           use_.oversized_value >> 20);

@@ -207,7 +207,11 @@ void status_actor::add_statistics(status::node_report& report) {
   report.rates = rates_.update(report.totals, env_.monotonic_ms());
   if (const auto shown = stats.status.get())
     report.refused = refusals_.update(stats.requests_refused(), *shown, env_.monotonic_ms());
-  report.stalled_connections = refusals_.recent_stalls(stats.connections_stalled, env_.monotonic_ms());
+  report.stalled_connections = stalls_.update(stats.connections_stalled, env_.monotonic_ms());
+  report.ahead.count = clients_ahead_.update(stats.clients_ahead, env_.monotonic_ms());
+  if (report.ahead.count != 0) report.ahead.last = *stats.last_client_ahead.get();
+  report.memory = {stats.watch_bytes, stats.event_bytes, stats.buffer_bytes, stats.overhead_bytes,
+                   *stats.top_watcher.get()};
   report.checkpoint_percent = static_cast<std::uint8_t>(stats.checkpoint_percent.load());
   report.certificate_expires_s = stats.certificate_ends_s;
   report.certificate_warning_from_s = stats.certificate_warning_from_s;

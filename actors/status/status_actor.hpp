@@ -74,6 +74,8 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   status::tracker tracker_;
   status::rate_meter rates_;
   status::refusal_meter refusals_;
+  status::recent_count stalls_;
+  status::recent_count clients_ahead_;
   std::map<node_id, status::link_meter> links_;
   std::optional<status::local_state> local_;
   io::rate_limit malformed_report_warnings_{60'000};

@@ -46,6 +46,7 @@ void effects::clear() {
   level_missing = 0;
   audit.clear();
   log.clear();
+  clients_ahead.clear();
   throttled.clear();
   limits.reset();
 }

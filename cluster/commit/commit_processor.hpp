@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "cluster/commit/audited.hpp"
+#include "cluster/commit/client_ahead.hpp"
 #include "cluster/commit/kerberos_step.hpp"
 #include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/commit/past_records.hpp"
@@ -120,14 +121,15 @@ struct effects {
     std::int32_t timeout_ms;
     bool open;
   };
-  std::vector<session_change> sessions;    ///< -> session tracker
-  std::vector<tree::tree_sum> tree_sums;   ///< -> broadcast: of our tree, oldest first
-  std::size_t memory_refusals = 0;         ///< requests that were refused for lack of memory
-  level_t level_missing = 0;               ///< a request was refused, because the ensemble is below this; 0: none was
-  std::vector<audited> audit;              ///< -> the audit trail
-  std::vector<std::string> log;            ///< warnings about what clients do; the caller may leave some out
-  std::vector<throttle_change> throttled;  ///< -> gateways
-  std::optional<tenant_limits> limits;     ///< -> watch notifier: the limits in force, if they have changed
+  std::vector<session_change> sessions;     ///< -> session tracker
+  std::vector<tree::tree_sum> tree_sums;    ///< -> broadcast: of our tree, oldest first
+  std::size_t memory_refusals = 0;          ///< requests that were refused for lack of memory
+  level_t level_missing = 0;                ///< a request was refused, because the ensemble is below this; 0: none was
+  std::vector<audited> audit;               ///< -> the audit trail
+  std::vector<std::string> log;             ///< warnings about what clients do; the caller may leave some out
+  std::vector<client_ahead> clients_ahead;  ///< -> the status, and `troupe why`
+  std::vector<throttle_change> throttled;   ///< -> gateways
+  std::optional<tenant_limits> limits;      ///< -> watch notifier: the limits in force, if they have changed
   void clear();
 };
 

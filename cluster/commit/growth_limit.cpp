@@ -77,7 +77,7 @@ bool growth_limit::stays_below_ceiling(std::span<const change_draft> changes) co
 std::string growth_limit::refusal() const {
   return "refused a write (SYSTEMERROR): the tree takes " + std::to_string(db_->memory_bytes() >> 20) +
          " MiB, and node " + std::to_string(limiting_node_) + " has room for " + std::to_string(limit_bytes_ >> 20) +
-         " MiB; delete znodes, or raise `memory` on that node";
+         " MiB; `troupe status` shows what uses the memory of that node";
 }
 
 void growth_limit::reserve(std::span<const change_draft> changes, std::uint64_t pending) {

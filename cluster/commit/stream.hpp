@@ -81,6 +81,7 @@ struct stream_item {
   std::uint32_t index = 0;         ///< change: into acls (two entries: node, parent); identity: into creds; or as above
   conn_id conn = 0;
   zxid_t zxid = 0;
+  session_id session = 0;  ///< watch: the session of conn, by which the status names it
 };
 
 enum class subscription_scope : std::uint8_t { node, children, subtree };

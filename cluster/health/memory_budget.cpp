@@ -58,10 +58,12 @@ memory_allowance memory_budget::update(const memory_use& use) {
   level_ = std::clamp(level_, level_of(taken), level_of(taken + share(hysteresis_percent)));
   const auto total = taken - std::min(peak_bytes_ - counted, share(reusable_percent));
   const auto without_watches = total - use.watches;
-  allowed.level = level_;
   allowed.tree_bytes = left_of(share(limit_percent), total - use.tree) / tree_limit_step_bytes * tree_limit_step_bytes;
   allowed.watch_bytes = std::min(left_of(share(limit_percent + watch_margin_percent), without_watches),
                                  std::max(left_of(share(warning_percent), without_watches), share(watches_percent)));
+  // Watches stop just short of the warning level, but the status must not be healthy while they are refused.
+  if (use.watches + large_write_bytes >= allowed.watch_bytes) level_ = std::max(level_, state::warning);
+  allowed.level = level_;
   allowed.restored_watch_bytes = left_of(memory_bytes_, allowed.used_bytes - use.watches);
   // The other half is for replication and checkpoints, and lets the tree grow while the pool is full.
   allowed.pool_bytes =

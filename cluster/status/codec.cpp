@@ -259,6 +259,36 @@ void read_replication(wire::NodeReport::Reader from, node_report& to) {
   to.members_edited = from.getMembersEdited();
 }
 
+void write(wire::MemoryBreakdown::Builder to, const memory_breakdown& from) {
+  to.setWatchBytes(from.watch_bytes);
+  to.setEventBytes(from.event_bytes);
+  to.setBufferBytes(from.buffer_bytes);
+  to.setOverheadBytes(from.overhead_bytes);
+  to.setTopWatcherAddress(from.top_watcher.address.c_str());
+  to.setTopWatcherSession(from.top_watcher.session);
+  to.setTopWatcherWatches(from.top_watcher.watches);
+  to.setTopWatcherBytes(from.top_watcher.bytes);
+}
+
+memory_breakdown read(wire::MemoryBreakdown::Reader from) {
+  return {from.getWatchBytes(),
+          from.getEventBytes(),
+          from.getBufferBytes(),
+          from.getOverheadBytes(),
+          {read_text(from.getTopWatcherAddress()), from.getTopWatcherSession(), from.getTopWatcherWatches(),
+           from.getTopWatcherBytes()}};
+}
+
+void write(wire::ClientsAhead::Builder to, const clients_ahead& from) {
+  to.setCount(from.count);
+  to.setAddress(from.last.address.c_str());
+  to.setSeenZxid(from.last.seen_zxid);
+}
+
+clients_ahead read(wire::ClientsAhead::Reader from) {
+  return {from.getCount(), {.address = read_text(from.getAddress()), .seen_zxid = read_amount(from.getSeenZxid())}};
+}
+
 void write_load(wire::NodeReport::Builder to, const node_report& from) {
   to.setConnections(from.connections);
   to.setSessions(from.sessions);
@@ -288,6 +318,8 @@ void write_load(wire::NodeReport::Builder to, const node_report& from) {
   to.setMemoryLimitBytes(from.health.memory_limit_bytes);
   to.setTreeBytes(from.health.tree.bytes);
   to.setOversizedValueBytes(from.health.tree.oversized_value_bytes);
+  write(to.initMemoryBreakdown(), from.memory);
+  write(to.initClientsAhead(), from.ahead);
   to.setStalledConnections(from.stalled_connections);
   to.setRefusedRequests(from.refused.count);
   to.setLimitingNode(from.refused.limiting_node);
@@ -321,6 +353,8 @@ void read_load(wire::NodeReport::Reader from, node_report& to) {
   to.health.memory_used_bytes = from.getMemoryUsedBytes();
   to.health.memory_limit_bytes = from.getMemoryLimitBytes();
   to.health.tree = {from.getTreeBytes(), from.getOversizedValueBytes()};
+  to.memory = read(from.getMemoryBreakdown());
+  to.ahead = read(from.getClientsAhead());
   to.stalled_connections = from.getStalledConnections();
   to.refused = {from.getRefusedRequests(), from.getLimitingNode(), from.getLimitingMemoryBytes(),
                 from.getLimitingFreeBytes()};

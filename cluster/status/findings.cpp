@@ -82,6 +82,7 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
   diagnose_configuration(view, found);
   diagnose_extensions(view, found);
   diagnose_backups(view, found);
+  diagnose_clients(view, found);
   diagnose_mirror(view, found);  // It may replace all other findings.
   for (auto& one : found) {
     const auto same =

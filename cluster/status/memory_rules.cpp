@@ -1,7 +1,10 @@
 /// Findings about memory: nodes that are nearly full, nodes that could not return, and requests that were refused.
 
+#include <algorithm>
+#include <functional>
 #include <optional>
 
+#include "base/text.hpp"
 #include "cluster/status/commands.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/rules.hpp"
@@ -17,20 +20,50 @@ void add_removal(finding& found, const ensemble_view& view, node_id id) {
                             other.for_ensemble("member remove " + std::to_string(id))});
 }
 
+/// The largest part comes first.
+std::string memory_parts_text(const node_report& report) {
+  using part = std::pair<std::uint64_t, std::string>;
+  const auto& usage = report.memory;
+  std::vector<part> parts{{report.health.tree.bytes, "the tree"},
+                          {usage.watch_bytes, "watches"},
+                          {usage.event_bytes, "events"},
+                          {usage.buffer_bytes, "buffers"},
+                          {usage.overhead_bytes, "overhead"}};
+  std::erase_if(parts, [](const part& one) { return one.first < std::uint64_t{1} << 20; });
+  std::ranges::sort(parts, std::greater<>());
+  return joined(parts, ", ", [](const part& one) { return one.second + " " + size_text(one.first); });
+}
+
+/// The remedy that fits the larger of the two parts that clients can grow.
+void add_reduction(finding& found, const ensemble_view& view, const node_report& report) {
+  const node_commands node(view, report.id);
+  const auto& top = report.memory.top_watcher;
+  if (report.memory.watch_bytes <= report.health.tree.bytes || top.watches == 0) {
+    found.remedies.push_back(
+        {"Or delete znodes, which is not refused, and find the clients that create the znodes and watches.",
+         node.for_http_port("top")});
+    return;
+  }
+  found.summary += ". The watches of " + top.name() + " take the most, up to " + size_text(top.bytes) + "; it has " +
+                   std::to_string(top.watches) + " of the node's " + std::to_string(report.watches) + " watches";
+  found.remedies.push_back({"Or limit the watches of the clients at " + top.address +
+                                ", and then restart that client, because a limit removes no watch.",
+                            node.for_ensemble("limit set " + shell_word("ip:" + top.address) + " --watches=COUNT")});
+}
+
 finding low_memory(const ensemble_view& view, const node_report& report) {
   finding found{"memory-low", severity_of(report.health.memory), report.id,
                 node_text(report.id) + " uses " + size_text(report.health.memory_used_bytes) + " of its " +
                     size_text(report.health.memory_limit_bytes) + " of memory"};
   if (report.health.memory == health::state::critical) found.summary += ", so new znodes or watches are refused";
+  if (report.memory.overhead_bytes != 0) found.summary += ". In use: " + memory_parts_text(report);
   // The restart is refused while the quorum needs this node.
   std::vector<node_id> missing;
   for (const auto& member : view.members.members)
     if (!member.observer && view.is_down(member.id) && !is_outgrown(view, member.id)) missing.push_back(member.id);
   if (!missing.empty() && !safe_to_stop(view, report.id).safe) add_start_remedies(view, missing, found.remedies);
   found.remedies.push_back(raise_memory(view, report.id));
-  found.remedies.push_back(
-      {"Or delete znodes, which is not refused, and find the clients that create the znodes and watches.",
-       node_commands(view, report.id).for_http_port("top")});
+  add_reduction(found, view, report);
   return found;
 }
 

@@ -7,12 +7,14 @@
 #include <vector>
 
 #include "cluster/backup/status.hpp"
+#include "cluster/commit/client_ahead.hpp"
 #include "cluster/health/member_memory.hpp"
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
 #include "cluster/status/disk_usage.hpp"
 #include "cluster/status/restart_report.hpp"
 #include "cluster/status/tls_report.hpp"
+#include "cluster/watch/top_watcher.hpp"
 #include "cluster/zab/discovery_quorum.hpp"
 #include "schema/epoch_chain.hpp"
 #include "schema/levels.hpp"
@@ -106,6 +108,21 @@ struct refusals {
   std::uint64_t free_bytes = 0;
 };
 
+/// What uses the memory of a node, beside the tree. Releases up to 0.10 send zeros.
+struct memory_breakdown {
+  std::uint64_t watch_bytes = 0;
+  std::uint64_t event_bytes = 0;
+  std::uint64_t buffer_bytes = 0;
+  std::uint64_t overhead_bytes = 0;
+  watch::top_watcher top_watcher{};
+};
+
+/// The recent connections of clients that had seen a higher zxid than the node has.
+struct clients_ahead {
+  std::uint64_t count = 0;
+  commit::client_ahead last{};  ///< its session is not sent to peers
+};
+
 /// Releases up to 0.7 read `plugin` as `actor`, which causes no finding.
 enum class extension_kind : std::uint8_t { actor, leader_only_actor, request_type, plugin };
 enum class extension_state : std::uint8_t { working, stuck, crashed, failing };
@@ -180,6 +197,8 @@ struct node_report {
   bool checkpoint_stalled = false;
   std::uint8_t checkpoint_percent = 0;  ///< of a write that takes long; 0: there is none
   health::member_memories memories{};
+  memory_breakdown memory{};
+  clients_ahead ahead{};
   refusals refused{};
   std::uint64_t stalled_connections = 0;  ///< recently closed, because they held memory without progress
   std::optional<std::vector<extension_report>> extensions{};  ///< nothing: an earlier release

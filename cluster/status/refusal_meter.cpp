@@ -44,10 +44,10 @@ refusals refusal_meter::update(std::uint64_t total, const ensemble_status& shown
   return recent_;
 }
 
-std::uint64_t refusal_meter::recent_stalls(std::uint64_t total, std::int64_t now_ms) {
-  if (now_ms - last_stall_ms_ >= quiet_ms) earlier_stalls_ = stalls_;
-  if (std::exchange(stalls_, total) != total) last_stall_ms_ = now_ms;
-  return stalls_ - earlier_stalls_;
+std::uint64_t recent_count::update(std::uint64_t total, std::int64_t now_ms) {
+  if (now_ms - last_change_ms_ >= refusal_meter::quiet_ms) earlier_ = total_;
+  if (std::exchange(total_, total) != total) last_change_ms_ = now_ms;
+  return total_ - earlier_;
 }
 
 }  // namespace troupe::status

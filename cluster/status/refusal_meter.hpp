@@ -14,16 +14,22 @@ class refusal_meter {
 
   /// `total`: since the node's start. While `shown` says that a voter's memory is full, that finding stands for the refusals.
   refusals update(std::uint64_t total, const ensemble_status& shown, std::int64_t now_ms);
-  /// Of the connections that were closed for a stall, those since the last quiet period.
-  std::uint64_t recent_stalls(std::uint64_t total, std::int64_t now_ms);
 
  private:
   refusals recent_;
   std::uint64_t total_ = 0;
   std::int64_t last_refusal_ms_ = 0;
-  std::uint64_t stalls_ = 0;
-  std::uint64_t earlier_stalls_ = 0;
-  std::int64_t last_stall_ms_ = 0;
+};
+
+/// How much a counter has grown since it last stood still for `refusal_meter::quiet_ms`.
+class recent_count {
+ public:
+  std::uint64_t update(std::uint64_t total, std::int64_t now_ms);
+
+ private:
+  std::uint64_t total_ = 0;
+  std::uint64_t earlier_ = 0;
+  std::int64_t last_change_ms_ = 0;
 };
 
 }  // namespace troupe::status

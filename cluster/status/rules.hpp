@@ -11,6 +11,7 @@ namespace troupe::status {
 void diagnose_links(const ensemble_view&, std::vector<finding>&);
 void diagnose_quorum(const ensemble_view&, std::vector<finding>&);
 void diagnose_memory(const ensemble_view&, std::vector<finding>&);
+void diagnose_clients(const ensemble_view&, std::vector<finding>&);
 void diagnose_resources(const ensemble_view&, std::vector<finding>&);
 void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
 void diagnose_restarts(const ensemble_view&, std::vector<finding>&);

@@ -169,7 +169,7 @@ struct watch_notifier::impl {
   void on_watch(const stream_item& watch, std::string_view path, delivery_batch& out) {
     const auto conn = watch.conn;
     const auto from = watch.refusable ? watch_registry::origin::read : watch_registry::origin::set_watches;
-    const auto outcome = registry.add(conn, watch.table, path, from, memory);
+    const auto outcome = registry.add(conn, watch.table, path, from, memory, watch.session);
     if (outcome == watch_registry::added::yes || outcome == watch_registry::added::ignored) return;
     if (outcome == watch_registry::added::no_memory) ++watches_refused;
     if (watch.refusable) {
@@ -437,6 +437,7 @@ std::size_t watch_notifier::count_unsent_bytes() {
 request_batch watch_notifier::take_dropped() { return std::exchange(impl_->dropped, {}); }
 
 std::size_t watch_notifier::watch_bytes() const { return impl_->registry.memory_bytes(); }
+top_watcher watch_notifier::find_top_watcher() const { return impl_->registry.find_top_watcher(); }
 std::size_t watch_notifier::event_bytes() const { return impl_->subs.recent_bytes() + backlog_bytes(); }
 std::uint64_t watch_notifier::watches_refused() const { return impl_->watches_refused; }
 

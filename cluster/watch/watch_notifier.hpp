@@ -39,6 +39,7 @@
 #include "cluster/flow/memory_pool.hpp"
 #include "cluster/watch/data_watch_counts.hpp"
 #include "cluster/watch/subscriptions.hpp"
+#include "cluster/watch/top_watcher.hpp"
 #include "cluster/watch/watch_limits.hpp"
 
 namespace troupe::watch {
@@ -95,6 +96,7 @@ class watch_notifier {
   /// For the commit processor: the parts of replies that were dropped here, which no gateway will report as sent.
   request_batch take_dropped();
   std::size_t watch_bytes() const;
+  top_watcher find_top_watcher() const;
   std::size_t event_bytes() const;        ///< of the backlog, and of what subscriptions keep
   std::uint64_t watches_refused() const;  ///< for lack of memory, since the start
 

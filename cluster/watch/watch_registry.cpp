@@ -11,7 +11,23 @@ constexpr std::size_t unshared_watch_cost_bytes = 100;
 /// Enough for the watches of locks and elections, which a connection gets however short memory is.
 constexpr std::size_t guaranteed_watch_bytes = std::size_t{8} << 10;
 
+std::size_t watches_of(const watch_registry::connection& c) {
+  return std::size_t{c.watches[0].size()} + c.watches[1].size();
+}
+
+/// What the watches of a connection would take if it shared no path.
+std::size_t unshared_bytes_of(const watch_registry::connection& c) {
+  return watches_of(c) * unshared_watch_cost_bytes + c.path_bytes;
+}
+
 }  // namespace
+
+top_watcher watch_registry::find_top_watcher() const {
+  const auto bytes_of = [](const connection& c) { return c.is_dropped ? std::size_t{0} : unshared_bytes_of(c); };
+  const auto top = std::ranges::max_element(connections_, {}, bytes_of);
+  if (top == connections_.end() || bytes_of(*top) == 0 || !top->creds) return {};
+  return {top->creds->front().name, top->session, watches_of(*top), std::min(bytes_of(*top), memory_bytes())};
+}
 
 std::size_t watch_registry::memory_bytes() const {
   return count() * watch_cost_bytes + paths_[0].memory_bytes() + paths_[lasting].memory_bytes();
@@ -32,22 +48,22 @@ std::uint32_t watch_registry::number_of(conn_id id) {
 }
 
 watch_registry::added watch_registry::add(conn_id id, watch_table table, std::string_view path, origin from,
-                                          const watch_memory_limits& memory) {
+                                          const watch_memory_limits& memory, session_id session) {
   auto number = number_of(id);
   auto& c = connections_[number];
   if (c.refused) return added::ignored;
+  c.session = session;
   auto kind = kind_of(table);
   auto side = side_of(table);
   auto& paths = paths_[kind];
   auto at = paths.intern(path);
   if (at == path_table::none) return added::no_memory;
   if (c.watches[kind].contains(key(at, side))) return added::yes;
-  auto watches = std::size_t{c.watches[0].size()} + c.watches[lasting].size();
   if (!fits_tenants(c, path, from)) {
     paths.release_if_unwatched(at);
     return added::over_tenant_limit;
   }
-  const auto own_bytes = (watches + 1) * unshared_watch_cost_bytes + c.path_bytes + path.size();
+  const auto own_bytes = unshared_bytes_of(c) + unshared_watch_cost_bytes + path.size();
   if (own_bytes > c.peak_bytes) {
     const auto memory_limit_bytes = from == origin::read ? memory.new_bytes : memory.restored_bytes;
     if (own_bytes > guaranteed_watch_bytes && memory_bytes() > memory_limit_bytes) {
@@ -56,7 +72,7 @@ watch_registry::added watch_registry::add(conn_id id, watch_table table, std::st
     }
     c.peak_bytes = own_bytes;
   }
-  if (watches == 0) ++watching_;
+  if (watches_of(c) == 0) ++watching_;
   if (table != watch_table::child && !watches_data(c, table, at)) {
     if (!is_data_watched(table, at)) ++data_watches_.paths;
     if (c.data_paths++ == 0) ++data_watches_.connections;
@@ -172,7 +188,7 @@ void watch_registry::drop(conn_id id) {
   numbers_.erase(i);
   auto& c = connections_[number];
   if (c.refused) --refused_;
-  if (std::size_t{c.watches[0].size()} + c.watches[lasting].size() > max_dropped_at_once) {
+  if (watches_of(c) > max_dropped_at_once) {
     c.is_dropped = true;
     dropped_.push_back(number);
     return;

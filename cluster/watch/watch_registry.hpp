@@ -18,6 +18,7 @@
 #include "cluster/watch/data_watch_counts.hpp"
 #include "cluster/watch/path_table.hpp"
 #include "cluster/watch/tenant_watches.hpp"
+#include "cluster/watch/top_watcher.hpp"
 #include "cluster/watch/watch_limits.hpp"
 
 namespace troupe::watch {
@@ -26,6 +27,7 @@ class watch_registry {
  public:
   struct connection {
     conn_id id = 0;
+    session_id session = 0;  ///< known from its first watch on
     std::shared_ptr<const tree::credentials> creds;
     u32_set watches[2];          ///< one-shot and lasting ones: path number * 2 + side
     std::size_t path_bytes = 0;  ///< of its watches
@@ -48,7 +50,8 @@ class watch_registry {
   /// A connection with more watches than this leaves them to `sweep` when it is dropped.
   static constexpr std::size_t max_dropped_at_once = 16'384;
 
-  added add(conn_id, watch_table, std::string_view path, origin = origin::read, const watch_memory_limits& = {});
+  added add(conn_id, watch_table, std::string_view path, origin = origin::read, const watch_memory_limits& = {},
+            session_id = 0);
   /// setWatches has sent an event instead of restoring this watch.
   void on_fired_while_away(conn_id, std::string_view path);
   /// Whether the connection has a watch on `path` in any of the tables.
@@ -78,6 +81,8 @@ class watch_registry {
   bool has_watches(conn_id) const;
   const data_watch_counts& data_watches() const { return data_watches_; }
   std::size_t memory_bytes() const;
+  /// Looks at each connection, but not at its watches.
+  top_watcher find_top_watcher() const;
 
   /// f(path), once for each path of which the connection waits for the data table's events.
   template <class F>

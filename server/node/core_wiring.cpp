@@ -61,8 +61,8 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
   all.notifier = spawn<watch_notifier_actor>(system, how.host, of_notifier, env, stats, events);
   auto of_commit = commit_settings_of(config, log, how.types, page_bytes);
   of_commit.checkpoints.replayed = storage.replayed;
-  all.commit =
-      spawn<commit_actor>(system, how.host, std::move(of_commit), env, files, stats, std::move(storage.database));
+  all.commit = spawn<commit_actor>(system, how.host, std::move(of_commit), env, files, stats, events,
+                                   std::move(storage.database));
   all.tracker = spawn<session_tracker_actor>(system, how.host, config.tick_ms, env, stats, events);
   auto of_broadcast = broadcast_settings_of(config, storage.instance, how.starts_as_mirror);
   of_broadcast.replayed_transactions = storage.replayed.transactions;

@@ -35,7 +35,7 @@ struct commit_fixture {
     to.log_writer = test;
     to.checkpointer = test;
     to.feed = test;
-    commit = spawn_for<commit_actor>(to, system, nullptr, commit_settings_of(c, {}), env, files, stats,
+    commit = spawn_for<commit_actor>(to, system, nullptr, commit_settings_of(c, {}), env, files, stats, stats.events,
                                      std::make_unique<tree::database>());
   }
   ~commit_fixture() {

@@ -19,6 +19,7 @@ import urllib.error
 import urllib.request
 
 import harness
+import raw_client
 from aged_certificates import reissue
 from harness import PATIENCE_S, wait_until
 from slow_proxy import put_proxy_between
@@ -386,6 +387,26 @@ class Resources(FindingTest):
         e.configure(1, {"memory": '"1GiB"'})
         self.run_remedy(finding)
         self.wait_until_gone("memory-low")
+
+    def test_a_client_that_has_seen_more_than_the_nodes_have(self):
+        e = self.start()
+        client = self.client(e.leader())
+        seen = client.set("/", b"").mzxid + 50
+
+        def is_reported():
+            """Only a leader can tell lost transactions from those that have not arrived yet."""
+            with raw_client.RawClient(e.address(e.wait_for_leader())) as ahead:
+                ahead.send_frame(raw_client.connect_request(session=0xabc, last_zxid=seen))
+                self.assertTrue(ahead.is_closed())
+            return self.find("client-ahead", "127.0.0.1 has seen zxid %#x" % seen)
+
+        self.run_remedy(self.wait_for(is_reported, "the finding client-ahead"))
+        e.server_log().wait_for("has seen zxid %#x" % seen)
+        self.assertIn("was refused: its client at 127.0.0.1 has seen zxid %#x" % seen, e.tool("why", "0xabc", self.place))
+        self.wait_for(lambda: "has seen zxid %#x" % seen in e.tool("why", self.place), "the overview has the finding")
+        while client.set("/", b"").mzxid < seen:
+            pass
+        self.wait_until_gone("client-ahead")
 
     def test_a_certificate_that_expires_soon_is_renewed_and_status_works_over_tls(self):
         certificates = self.dir / "certs"

@@ -9,7 +9,7 @@ import harness
 import raw_client as raw
 from harness import wait_until
 from kazoo.exceptions import ConnectionLoss
-from status_reads import wait_for_finding
+from status_reads import wait_for_finding, wait_for_status
 
 MIB = 1 << 20
 LIMIT = 64 * MIB
@@ -54,6 +54,17 @@ class MemoryLimit(harness.EnsembleTest):
         self.assert_within_limit()
         self.ensemble.wait_for_metric(self.small, "memory_watches_bytes", above=LIMIT // 4)
         self.ensemble.server_log(self.small).wait_for("refused 1 watches")
+        name = "the client at 127.0.0.1 (session %#x)" % greedy.session
+        self.ensemble.server_log(self.small).wait_for(name)
+
+        def named_in(status):
+            """Memory may have become free since the refusal, so the client takes that too."""
+            next((answer for answer in answers if answer[0] != NO_NODE), None)
+            return [one for one in status["findings"] if one["id"] == "memory-low" and name in one["summary"]]
+
+        finding, = named_in(wait_for_status("--server=" + self.ensemble.host(self.leader), named_in, "the status names the client"))
+        self.assertRegex(finding["summary"], r"In use: .*watches \d+ MiB")
+        self.assertNotIn("delete znodes", str(finding["remedies"]))
 
         self.assertEqual(greedy.request(raw.GET_DATA, raw.path_and_watch("/"))[0], 0)
         self.assertEqual(watch(polite, "lock")[0], NO_NODE)

@@ -50,10 +50,12 @@ void session_opener::on_connect_request(connection& client, std::string_view fra
   if (request->last_zxid_seen > replica_.zxid()) {
     // A standalone node has applied its whole log only once it leads.
     const bool is_lost = service_.leads() && !may_be_pending(request->last_zxid_seen);
+    // A learner that only lags within its epoch is no news, because the client finds another node.
+    const bool lacks_epoch =
+        service_.current_role == role::following && epoch_of(request->last_zxid_seen) > epoch_of(replica_.zxid());
+    if (is_lost || lacks_epoch)
+      fx.clients_ahead.push_back({client.creds->front().name, request->session, request->last_zxid_seen});
     if (!is_lost || !standalone_) {
-      // A learner that only lags within its epoch is no news, because the client finds another node.
-      const bool lacks_epoch =
-          service_.current_role == role::following && epoch_of(request->last_zxid_seen) > epoch_of(replica_.zxid());
       if (is_lost || lacks_epoch)
         fx.log.push_back("closed the connection of the client at " + client.creds->front().name +
                          ", which has seen zxid " + to_hex(request->last_zxid_seen) + ", but this node's last is " +

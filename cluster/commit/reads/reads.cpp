@@ -126,8 +126,14 @@ bool reading::write_children(const tree::znode& parent) {
   return true;
 }
 
+void push_watch(stream_batch& stream, const reader_of_znodes& who, watch_table table, std::string_view path) {
+  auto& item = push_path(stream, stream_item::kind::watch, who.conn, path);
+  item.table = table;
+  item.session = who.session;
+}
+
 void reading::leave_watch(watch_table table, std::string_view path) {
-  if (!ignores_watches) push_path(stream, stream_item::kind::watch, who.conn, path).table = table;
+  if (!ignores_watches) push_watch(stream, who, table, path);
 }
 
 std::pair<std::string_view, zk::stat> reading::contents(std::string_view path, const tree::znode& node,

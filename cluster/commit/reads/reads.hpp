@@ -53,6 +53,8 @@ struct reading {
   bool may(const tree::znode& n, std::int32_t wanted) const { return tree::allowed(db.acl_of(n), wanted, who.creds); }
 };
 
+void push_watch(stream_batch&, const reader_of_znodes&, watch_table, std::string_view path);
+
 /// What the names take in a reply.
 std::size_t bytes_of_children(const tree::database&, const tree::znode&);
 

@@ -22,9 +22,7 @@ struct returning {
   const reader_of_znodes& who;
   stream_batch& stream;
 
-  void watch(watch_table table, std::string_view path) {
-    push_path(stream, stream_item::kind::watch, who.conn, path).table = table;
-  }
+  void watch(watch_table table, std::string_view path) { push_watch(stream, who, table, path); }
   void event(zk::event what, std::string_view path, const tree::znode* n = nullptr) {
     if (n && !tree::allowed(db.acl_of(*n), zk::perm::read, who.creds)) return;
     auto& i = push_path(stream, stream_item::kind::event, who.conn, path);

@@ -689,6 +689,46 @@ TEST_CASE("disks, memory and certificates are reported for their node, the grave
   CHECK(s.first().id == "certificate-expiring");
 }
 
+TEST_CASE("low memory is explained by its largest parts, and by the top watcher if watches outweigh the tree") {
+  scene s;
+  s.report(2).health.memory = health::state::warning;
+  s.report(2).health.tree.bytes = 5 * mib;
+  CHECK_FALSE(s.says("In use"));  // Release 0.10 reports no parts.
+  CHECK(s.first().remedies.at(1).text.starts_with("Or delete znodes"));
+
+  s.report(2).watches = 900;
+  s.report(2).memory = {30 * mib, 0, 2 * mib, 16 * mib, {"10.0.0.7", 0xabc, 800, 29 * mib}};
+  s.report(2) = decode_report(encode(s.report(2)));
+  CHECK(s.says("In use: watches 30 MiB, overhead 16 MiB, the tree 5 MiB, buffers 2 MiB."));
+  CHECK(s.says("the client at 10.0.0.7 (session 0xabc) take the most, up to 29 MiB; it has 800 of the node's 900"));
+  REQUIRE(s.first().remedies.size() == 2);
+  CHECK(s.first().remedies.at(1).command.starts_with("troupe limit set ip:10.0.0.7 --watches=COUNT"));
+
+  s.report(2).health.tree.bytes = 40 * mib;
+  CHECK(s.says("In use: the tree 40 MiB, watches 30 MiB"));
+  CHECK_FALSE(s.says("10.0.0.7"));
+  CHECK(s.first().remedies.at(1).text.starts_with("Or delete znodes"));
+}
+
+TEST_CASE("a client that has seen a higher zxid is a finding only while no node has that zxid") {
+  scene s;
+  s.report(2).ahead = {3, {.address = "10.0.0.7", .seen_zxid = make_zxid(1, 101)}};
+  s.report(2) = decode_report(encode(s.report(2)));
+  CHECK(s.ids() == names{"client-ahead"});
+  CHECK(s.says("10.0.0.7 has seen zxid 0x100000065, but the data of the nodes ends at 0x100000064"));
+  s.leader().last_logged = make_zxid(1, 101);
+  CHECK(s.ids().empty());
+}
+
+TEST_CASE("a recent count begins anew after a quiet period") {
+  recent_count count;
+  CHECK(count.update(2, 1'000) == 2);
+  CHECK(count.update(3, 2'000) == 3);
+  CHECK(count.update(3, 1'999 + refusal_meter::quiet_ms) == 3);
+  CHECK(count.update(3, 2'000 + refusal_meter::quiet_ms) == 0);
+  CHECK(count.update(4, 3'000 + refusal_meter::quiet_ms) == 1);
+}
+
 TEST_CASE("a low disk gets the remedies for what takes its space, also from the report of a peer") {
   scene s;
   s.report(2).health.disk_space = health::state::critical;
