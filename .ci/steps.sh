@@ -11,7 +11,7 @@
   sanitizer_packages=(clang libclang-rt-dev mold)
   sanitized_targets=(unit_tests troupe troupe-simulate)
   short_test_packages=(git curl openssl python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper default-jdk-headless
-    libcurator-recipes-java)
+    maven libcurator-recipes-java)
   test_packages=("${short_test_packages[@]}" "${docs_packages[@]}" dpkg-dev spin python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
     chromium chromium-driver libnss3-tools strace vde-switch vde-wirefilter)
   cores=$(nproc 2> /dev/null || echo 1)

@@ -303,4 +303,4 @@ class ZooKeeper(Site, servers.ZooKeeperRelease):
 
     def __init__(self, tree: Tree, steady_s: float, timeout_s: float) -> None:
         super().__init__(tree, steady_s, timeout_s, "initLimit=300\nsyncLimit=30\nmaxClientCnxns=0", tree.heap_mib)
-        servers.packages.zookeeper(servers.ZOOKEEPER_VERSION)  # The download must not count for the first start.
+        zoo_servers.zookeeper_classpath()  # The download must not count for the first start.

@@ -14,15 +14,13 @@ import time
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/ensemble"))
-sys.path.append(str(SOURCE / "tests/applications/rig"))
 os.environ.setdefault("TROUPE", str(SOURCE / "build/troupe"))  # which harness.py looks for
 
 import harness  # noqa: E402
-import packages  # noqa: E402
 import zoo_servers  # noqa: E402
 
 PROGRAMS = pathlib.Path(os.environ.get("BENCH_PROGRAMS", SOURCE / "build/release/tests/bench"))
-ZOOKEEPER_VERSION = os.environ.get("ZOOKEEPER_VERSION", "3.9.7")
+ZOOKEEPER_VERSION = zoo_servers.ZOOKEEPER_VERSION
 HEAP_MIB = 4096  # with ZooKeeper's own default, 1 GB, a million znodes are mostly garbage collection
 
 
@@ -117,11 +115,6 @@ class ZooKeeperRelease(zoo_servers.ZooKeeper):
     """The release ZOOKEEPER_VERSION, from Maven Central."""
     name = "ZooKeeper"
     java = ["java", "-Djava.net.preferIPv4Stack=true"]  # with the optimizing compiler and the default collector
-
-    def command(self, zoo_cfg):
-        words = super().command(zoo_cfg)
-        words[words.index("-cp") + 1] = packages.zookeeper(ZOOKEEPER_VERSION)
-        return words
 
 
 class ZooKeeper(Servers, ZooKeeperRelease):

@@ -123,7 +123,7 @@ def prepare(kinds, how):
     if ZooKeeper in kinds:
         if not (shutil.which("mvn") and shutil.which("jcmd")):
             sys.exit("Maven or jcmd is missing: install Debian's packages maven and default-jdk-headless")
-        servers.packages.zookeeper(servers.ZOOKEEPER_VERSION)  # The new namespace has no way to Maven Central.
+        zoo_servers.zookeeper_classpath()  # The new namespace has no way to Maven Central.
     if how.deployed:
         return
     if not shutil.which("tc"):

@@ -12,20 +12,18 @@ import harness
 import zoo_servers
 from kazoo.client import KazooClient
 
-# The manifest of Debian's ZooKeeper lacks this jar, without which it starts no admin server.
-zoo_servers.JARS.append("/usr/share/java/servlet-api.jar")
-
 # Patterns of commands and fields, without the prefixes of a summary's parts, such as avg_.
 LEFT_OUT = {
     "shed_connections snapshot restore": "they need a superuser; `troupe import` replaces restore",
-    "environment/java.* environment/os.memory.* environment/user.* system_properties/* monitor/jvm_*": "they describe the JVM",
+    "environment/java.* environment/jvm.* environment/user.* system_properties/* monitor/jvm_*": "they describe the JVM",
     "initial_configuration/*": "ZooKeeper has it only with a dynamic configuration file",
     "zabstate/*_address/*reachable* zabstate/*_address/wildcard* zabstate/*_address/all_host* zabstate/*_address/all_ports* "
     "zabstate/*_address/empty": "they are accessors of a Java class; a node has one peer address",
     "observers/*/established observers/*/*packets* observers/*/requests monitor/*learner_handler_* monitor/observer_* monitor/om_* "
     "monitor/inflight_*": "Troupe has no thread and queue for each learner, and no observer master",
     "monitor/non_mtls* monitor/insecure_admin_count monitor/ensemble_auth_* monitor/outstanding_tls_handshake monitor/tls_handshake_exceeded "
-    "monitor/watch_bytes monitor/cnxn_closed_* monitor/socket_closing_time monitor/quit_leading_*": "Troupe does not count these",
+    "monitor/watch_bytes monitor/cnxn_closed_* monitor/socket_closing_time monitor/quit_leading_* monitor/ttl_node_*_count "
+    "monitor/op_count_check": "Troupe does not count these",
     "monitor/*proc* monitor/*session_queue* monitor/*_prep_time monitor/*_committed_time_ms monitor/outstanding_changes_* "
     "monitor/*throttle* monitor/connection_drop_probability monitor/connection_token_deficit monitor/large_requests_rejected "
     "monitor/stale_* monitor/*dead_watcher* monitor/netty_* monitor/response_packet_*": "they describe ZooKeeper's pipeline and caches",
@@ -84,7 +82,7 @@ def reason_for(field):
 
 def main():
     if not zoo_servers.installed:
-        print("SKIPPED: needs java and Debian's package zookeeper")
+        print("SKIPPED: " + zoo_servers.NEEDS)
         sys.exit(77)
     theirs = survey(zoo_servers.ZooKeeper, [])
     ours = survey(zoo_servers.Troupe, ["--new"])

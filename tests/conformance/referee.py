@@ -94,7 +94,7 @@ def main():
     parser.add_argument("--nodes", type=int, default=3, help="of Troupe")
     asked = parser.parse_args()
     if not zoo_servers.installed:
-        print("SKIPPED: needs java and Debian's package zookeeper")
+        print("SKIPPED: " + zoo_servers.NEEDS)
         sys.exit(77)
     flags = ["-Dznode.container.checkIntervalMs=%d" % CONTAINER_CHECK_MS]
     with (contextlib.closing(zoo_servers.ZooKeeper(ZOO_CFG, flags, size=1)) as zookeeper,

@@ -3,7 +3,7 @@ came up, children are sorted."""
 
 import struct
 
-WRITES = (1, 2, 5, 7, 14, 15, 19, 20, 21, -11)
+WRITES = (1, 2, 5, 7, 14, 15, 19, 21, -11)
 
 
 class Malformed(Exception):

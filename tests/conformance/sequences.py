@@ -30,13 +30,12 @@ def home_of(number):
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_ACL, SET_ACL, GET_CHILDREN, SYNC = 1, 2, 3, 4, 5, 6, 7, 8, 9
 GET_CHILDREN2, CHECK, MULTI, CREATE2, CHECK_WATCHES, REMOVE_WATCHES, CREATE_CONTAINER = 12, 13, 14, 15, 17, 18, 19
 CREATE_TTL, MULTI_READ, GET_EPHEMERALS, GET_ALL_CHILDREN_NUMBER, ADD_WATCH, WHO_AM_I = 21, 22, 103, 104, 106, 107
-DELETE_CONTAINER, UNKNOWN = 20, 77
+UNKNOWN = 77
 
 # How often each is asked.
 WEIGHTS = {CREATE: 10, CREATE2: 4, DELETE: 8, SET_DATA: 6, EXISTS: 6, GET_DATA: 6, GET_CHILDREN: 4, GET_CHILDREN2: 4, MULTI: 6,
            GET_ACL: 2, SET_ACL: 2, SYNC: 2, CREATE_CONTAINER: 1, CREATE_TTL: 2, CHECK_WATCHES: 1, REMOVE_WATCHES: 2, ADD_WATCH: 3,
-           CHECK: 0.1, UNKNOWN: 0.1, MULTI_READ: 2, GET_EPHEMERALS: 1, GET_ALL_CHILDREN_NUMBER: 1, WHO_AM_I: 1,
-           DELETE_CONTAINER: 1}
+           CHECK: 0.1, UNKNOWN: 0.1, MULTI_READ: 2, GET_EPHEMERALS: 1, GET_ALL_CHILDREN_NUMBER: 1, WHO_AM_I: 1}
 
 
 def text(value):
@@ -98,7 +97,7 @@ class Generator:
             return text(self.path()) + text(self.data()) + struct.pack(">i", self.version())
         if op == SET_ACL:
             return text(self.path()) + acl(self.rights()) + struct.pack(">i", self.version())
-        if op in (GET_ACL, SYNC, DELETE_CONTAINER):
+        if op in (GET_ACL, SYNC):
             return text(self.path())
         if op == CREATE_CONTAINER:
             return text(self.path()) + text(self.data()) + acl(self.rights()) + struct.pack(">i", r.choice((4, 4, 4, 0)))

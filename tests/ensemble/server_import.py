@@ -54,7 +54,7 @@ class ServerImport(harness.CommandTest):
         for prefix in "/s-", "/counter/s-", "/together/s-":
             self.assertEqual(self.client(copy).create(prefix, sequence=True), client.create(prefix, sequence=True))
 
-    @unittest.skipUnless(zoo_servers.installed, "needs java and Debian's package zookeeper")
+    @unittest.skipUnless(zoo_servers.installed, zoo_servers.NEEDS)
     def test_zookeeper(self):
         source = standalone_zookeeper()
         self.addCleanup(source.close)

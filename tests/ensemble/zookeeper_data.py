@@ -111,7 +111,7 @@ class Session:
         return self.client.connect(session=self.id, password=self.password, timeout_ms=SESSION_MS)
 
 
-@unittest.skipUnless(zoo_servers.installed, "needs java and Debian's package zookeeper")
+@unittest.skipUnless(zoo_servers.installed, zoo_servers.NEEDS)
 class ZooKeeperData(unittest.TestCase):
     def assert_same(self, before, after):
         self.assertEqual(sorted(before), sorted(after))

@@ -14,6 +14,8 @@ from mirror_nodes import MirrorNodes
 from recorder import Recorder
 
 ZOO_CFG = "initLimit=20\npreAllocSize=256\nmaxSessionTimeout=120000\n4lw.commands.whitelist=srvr,cons,conf,mntr\n"
+# By default, ZooKeeper 3.10 refuses DIGEST-MD5.
+ALLOW_DIGEST_MD5 = "-Dzookeeper.fips-mode=false"
 
 
 class ZooKeeperEnsemble(zoo_servers.ZooKeeper):
@@ -21,8 +23,12 @@ class ZooKeeperEnsemble(zoo_servers.ZooKeeper):
         super().__init__(ZOO_CFG + lines, flags, size, memory_mib=128)
 
 
+class OlderEnsemble(ZooKeeperEnsemble, zoo_servers.DebianZooKeeper):
+    pass
+
+
 @unittest.skipUnless(zoo_servers.installed and clients.installed,
-                     "needs Debian's packages zookeeper, default-jdk-headless and libcurator-recipes-java")
+                     "needs Debian's packages zookeeper, maven, default-jdk-headless and libcurator-recipes-java")
 class MigrationCase(harness.CommandTest):
     passed = False
 

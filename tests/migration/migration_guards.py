@@ -7,7 +7,7 @@ from kazoo.security import make_acl
 
 import clients
 import harness
-from migration_case import MigrationCase
+from migration_case import ALLOW_DIGEST_MD5, MigrationCase
 from slow_proxy import SlowProxy
 from zoo_servers import SUPERUSER
 
@@ -169,7 +169,7 @@ class Guards(MigrationCase):
         self.start_zookeeper(
             "reconfigEnabled=true\nsslQuorum=true\nssl.quorum.keyStore.location=%s\nssl.quorum.trustStore.location=%s\n"
             "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\nquorum.auth.serverRequireSasl=true" % (both, certificate),
-            ["-Djava.security.auth.login.config=%s" % self.write(JAAS, "jaas.conf")],
+            [ALLOW_DIGEST_MD5, "-Djava.security.auth.login.config=%s" % self.write(JAAS, "jaas.conf")],
             {"mirror-tls-certificate": '"%s"' % certificate, "mirror-tls-key": '"%s"' % key, "mirror-tls-ca": '"%s"' % certificate,
              "mirror-sasl-user": '"learner"', "mirror-sasl-password-file": '"%s"' % password})
         self.troupe.start(1)

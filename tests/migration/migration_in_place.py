@@ -55,9 +55,13 @@ class Machines(ZooKeeperEnsemble):
         return {file: file.read_bytes() for file in self.path(node).glob("*/version-2*/*")}
 
 
+class OlderMachines(Machines, zoo_servers.DebianZooKeeper):
+    pass
+
+
 class InPlace(RunbookCase):
-    def start_machines(self, size):
-        self.machines = Machines(size)
+    def start_machines(self, size, kind=Machines):
+        self.machines = kind(size)
         self.addCleanup(lambda: self.machines.close(failed=not self.passed))
         self.machines.up()
         return self.machines
@@ -136,7 +140,7 @@ class InPlace(RunbookCase):
         self.passed = True
 
     def test_one_machine_with_wrong_directories_an_interrupted_run_and_a_node_that_starts_again(self):
-        machines = self.start_machines(1)
+        machines = self.start_machines(1, OlderMachines)
         data, log = machines.data(1), machines.path(1, "datalog")
         client = self.connect(machines.connect)
         machines.move_to_troupe()

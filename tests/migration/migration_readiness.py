@@ -9,7 +9,7 @@ from kazoo.security import make_acl
 
 import clients
 import harness
-from migration_case import MigrationCase
+from migration_case import ALLOW_DIGEST_MD5, MigrationCase
 from slow_proxy import SlowProxy
 from zoo_servers import JAVA, SUPERUSER
 
@@ -153,7 +153,7 @@ class Readiness(MigrationCase):
     def test_nodes_that_enforce_sasl_get_no_seal_without_a_login(self):
         users = self.write('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="right"; };', "jaas.conf")
         users.chmod(0o600)
-        self.start_one_server(flags=["-Djava.security.auth.login.config=%s" % users])
+        self.start_one_server(flags=[ALLOW_DIGEST_MD5, "-Djava.security.auth.login.config=%s" % users])
         for node in self.troupe.nodes:
             self.troupe.configure(node, {"sasl-users": '"%s"' % users, "enforce-auth-schemes": '["sasl"]'})
         self.troupe.start()
@@ -171,7 +171,7 @@ class Readiness(MigrationCase):
                            'Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="ann" password="right"; };', "jaas.conf")
         users.chmod(0o600)
         self.start_zookeeper("sessionRequireClientSASLAuth=true\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-                             ["-Djava.security.auth.login.config=%s" % users], size=2)
+                             [ALLOW_DIGEST_MD5, "-Djava.security.auth.login.config=%s" % users], size=2)
         self.troupe.configure(2, {"enforce-auth-schemes": '["digest"]'})
         self.troupe.configure(3, {"mirror-clients": '"127.0.0.1:%d"' % harness.free_ports(1)})
         self.troupe.start()

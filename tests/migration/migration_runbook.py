@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 import harness
-from migration_case import MigrationCase
+from migration_case import MigrationCase, OlderEnsemble, ZooKeeperEnsemble
 from zoo_servers import SUPERUSER
 
 sys.path.insert(0, str(harness.SOURCE / "tests/examples"))
@@ -30,7 +30,7 @@ class RunbookCase(MigrationCase):
 
         text = re.sub(r"\b(zk|t)([123]):(2181|2681|2888)", address, text)
         text = text.replace("/etc/troupe/node.conf", self.troupe.path(1, "node.conf")).replace("/etc/troupe/", "%s/" % self.dir)
-        return text.replace("super:PASSWORD", SUPERUSER).replace("ZooKeeper 3.8.0,", "ZooKeeper 3...,")
+        return re.sub(r"ZooKeeper 3\.\d+\.\d+,", "ZooKeeper 3...,", text.replace("super:PASSWORD", SUPERUSER))
 
     def run_troupe(self, command, expected):
         program, *arguments = command.split()
@@ -72,8 +72,8 @@ class Runbook(RunbookCase):
             shutil.copytree(self.zookeeper.data(node), self.dir / f"zk{node}-data")
         self.follow("4b", slice(1, None))
 
-    def migrate(self, cut_over, zoo_cfg):
-        self.start_zookeeper(zoo_cfg)
+    def migrate(self, cut_over, zoo_cfg, servers=ZooKeeperEnsemble):
+        self.start_zookeeper(zoo_cfg, servers=servers)
         self.start_clients()
         self.follow("1")
         self.configure_nodes()
@@ -91,8 +91,9 @@ class Runbook(RunbookCase):
     def test_cut_over_by_reconfig(self):
         self.migrate(self.cut_over_by_reconfig, "reconfigEnabled=true")
 
-    def test_guided_cut_over(self):
-        self.migrate(self.cut_over_by_files, "")
+    def test_guided_cut_over_from_an_older_release(self):
+        """migration_guards.py and migration_faults.py have this cut-over from the current release."""
+        self.migrate(self.cut_over_by_files, "", OlderEnsemble)
 
 
 if __name__ == "__main__":

@@ -307,7 +307,7 @@ class Chart(UnderWrites):
         self.assertIn("kept", self.troupe("tls-troupe-0", "cli", "get /before"))
 
     def test_a_release_mirrors_zookeeper_and_takes_over(self):
-        zookeeper = zoo_servers.ZooKeeper("reconfigEnabled=true\nskipACL=yes", size=2, ip=str(GATEWAY))
+        zookeeper = zoo_servers.DebianZooKeeper("reconfigEnabled=true\nskipACL=yes", size=2, ip=str(GATEWAY))
         self.addCleanup(zookeeper.close)
         zookeeper.up()
         run(harness.EXECUTABLE, "cli", "-server", zookeeper.connect, "create /a migrated")
@@ -527,7 +527,7 @@ class Chart(UnderWrites):
         self.settle_set("zk-zookeeper", size)
 
     def test_the_newest_history_in_the_volumes_of_bitnamis_ensemble_is_taken_over(self):
-        zookeeper = zoo_servers.ZooKeeper()
+        zookeeper = zoo_servers.DebianZooKeeper()
         self.addCleanup(zookeeper.close)
         zookeeper.up()
         zookeeper.kill(1)  # It has no transaction log yet.
@@ -568,7 +568,7 @@ class Chart(UnderWrites):
                       == [(ZOOKEEPER_IMAGE, True)] * size, "all servers of ZooKeeper serve")
 
     def test_clients_keep_their_locks_on_the_way_back_to_bitnamis_ensemble(self):
-        zookeeper = zoo_servers.ZooKeeper()
+        zookeeper = zoo_servers.DebianZooKeeper()
         self.addCleanup(zookeeper.close)
         zookeeper.up()
         run(harness.EXECUTABLE, "cli", "-server", zookeeper.connect, "create /a old")
@@ -579,7 +579,7 @@ class Chart(UnderWrites):
         self.return_to_bitnami(3, restarted="zk-zookeeper-1")
 
     def take_over_standalone_server(self, size):
-        zookeeper = zoo_servers.ZooKeeper(size=1)
+        zookeeper = zoo_servers.DebianZooKeeper(size=1)
         self.addCleanup(zookeeper.close)
         zookeeper.up()
         run(harness.EXECUTABLE, "cli", "-server", zookeeper.connect, "create /a alone")

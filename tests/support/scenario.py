@@ -79,7 +79,7 @@ def hide_copy(ensemble: ZooServers, node: int) -> None:
     (ensemble.data(node) / "troupe/log/original").unlink(missing_ok=True)
 
 
-@unittest.skipIf(SERVER is zoo_servers.ZooKeeper and not zoo_servers.installed, "needs java and Debian's package zookeeper")
+@unittest.skipIf(SERVER is zoo_servers.ZooKeeper and not zoo_servers.installed, zoo_servers.NEEDS)
 class Scenario(unittest.TestCase):
     def run(self, result: unittest.TestResult) -> None:
         problems = len(result.failures + result.errors)

@@ -1,9 +1,10 @@
 """Servers that start from a zoo.cfg: Apache ZooKeeper, or Troupe in its place.
 
-ZooKeeper is Debian's, unless ZOOKEEPER_JARS names a folder with the jars of another release, from 3.5 on.
+ZooKeeper comes from Maven Central. ZOOKEEPER_VERSION in the environment names another release, from 3.5 on.
 """
 
 import base64
+import functools
 import hashlib
 import os
 import pathlib
@@ -16,7 +17,13 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 import harness
+import packages
 
+ZOOKEEPER_VERSION = os.environ.get("ZOOKEEPER_VERSION", "3.10.0")
+# ZooKeeper's POM leaves out what TLS and the admin server need. These are the versions that it names.
+OPTIONAL_LIBRARIES = ("io.netty:netty-handler:4.1.138.Final", "io.netty:netty-transport-native-epoll:4.1.138.Final",
+                      "org.eclipse.jetty.ee10:jetty-ee10-servlet:12.1.12", "com.fasterxml.jackson.core:jackson-databind:2.22.3")
+# Debian's release.
 JARS = [f"/usr/share/java/{name}.jar"
         for name in ("slf4j-simple", "zookeeper", "netty-codec", "netty-resolver", "netty-transport-native-unix-common")]
 # The cheapest start that a JVM allows.
@@ -28,7 +35,13 @@ COMMON_LINES = ("tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=fa
                 f"DigestAuthenticationProvider.superDigest={SUPER_DIGEST}\n")
 QUORUM, ELECTION = 500, 1000  # distances from the client port
 LOG_NOISE = re.compile(r"^\t|Processing \w+ command")  # stack traces, and our own polling
-installed = bool(shutil.which("java")) and all(map(os.path.exists, JARS))
+installed = bool(shutil.which("java") and shutil.which("mvn")) and all(map(os.path.exists, JARS))
+NEEDS = "needs Debian's packages default-jdk-headless, maven and zookeeper"
+
+
+@functools.cache
+def zookeeper_classpath() -> str:
+    return packages.zookeeper(ZOOKEEPER_VERSION, *OPTIONAL_LIBRARIES)
 
 
 class ZooServers(harness.Servers):
@@ -175,16 +188,20 @@ class ZooServers(harness.Servers):
 class ZooKeeper(ZooServers):
     java = JAVA
 
+    def classpath(self) -> str:
+        return zookeeper_classpath()
+
     def command(self, zoo_cfg: pathlib.Path) -> list[str]:
-        other = []
-        if folder := os.environ.get("ZOOKEEPER_JARS"):
-            # Jute comes first: the manifests of Debian's jars would bring in the installed release.
-            other = sorted(pathlib.Path(folder).glob("*.jar"), key=lambda jar: ("jute" not in jar.name, jar.name))
-            assert other, f"ZOOKEEPER_JARS: {folder} has no jars"
         return [*self.java, f"-Xmx{self.memory_mib or 256}m", "-Dorg.slf4j.simpleLogger.showDateTime=true",
                 "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS", *self.flags,
-                "-cp", ":".join(map(str, [JARS[0], *other, *JARS[1:]])),
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(zoo_cfg)]
+                "-cp", self.classpath(), "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(zoo_cfg)]
+
+
+class DebianZooKeeper(ZooKeeper):
+    """An older release: 3.8 in Debian 12, and 3.9 in Debian 13."""
+
+    def classpath(self) -> str:
+        return ":".join(JARS)
 
 
 class Troupe(ZooServers):

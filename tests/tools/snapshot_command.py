@@ -129,7 +129,7 @@ class SnapshotCommand(harness.CommandTest):
         self.assertEqual(code, 1, err)
         self.assertIn(reason, err)
 
-    @unittest.skipUnless(zoo_servers.installed, "needs java and Debian's package zookeeper")
+    @unittest.skipUnless(zoo_servers.installed, zoo_servers.NEEDS)
     def test_zookeeper_starts_from_a_snapshot_that_was_streamed_under_writes(self):
         file, zxid, at_least = self.stream_under_writes()
         server = zoo_servers.ZooKeeper(size=1)

@@ -1,5 +1,6 @@
 """Installs pinned releases with their usual package managers. The downloads stay in the managers' caches, the rest in build/applications."""
 
+import fcntl
 import hashlib
 import os
 import pathlib
@@ -7,8 +8,8 @@ import shutil
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[3] / "build/applications"
-SOURCES = pathlib.Path(__file__).resolve().parents[1] / "programs"
+ROOT = pathlib.Path(__file__).resolve().parents[2] / "build/applications"
+SOURCES = pathlib.Path(__file__).resolve().parents[1] / "applications/programs"
 BUILD_CLASSPATH = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath"
 # Many POMs name further repositories, which Maven would ask for whatever Maven Central lacks.
 ONLY_CENTRAL = """<settings><mirrors><mirror>
@@ -22,14 +23,17 @@ def _run(*command, **options):
     assert done.returncode == 0, f"{command[0]} failed with exit code {done.returncode}:\n{done.stdout[-4000:]}"
 
 
-def _once(kind, inputs, install):
+def _once(kind, inputs, install, is_complete=lambda folder: True):
     """The folder that `install(folder)` has filled for these inputs, now or in an earlier run."""
     folder = ROOT / f"{kind}-{hashlib.sha256(repr(inputs).encode()).hexdigest()[:12]}"
-    if not (folder / "installed").exists():
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir(parents=True)
-        install(folder)
-        (folder / "installed").touch()
+    ROOT.mkdir(parents=True, exist_ok=True)
+    with open(f"{folder}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Tests that run at the same time need the same release.
+        if not ((folder / "installed").exists() and is_complete(folder)):
+            shutil.rmtree(folder, ignore_errors=True)
+            folder.mkdir()
+            install(folder)
+            (folder / "installed").touch()
     return folder
 
 
@@ -51,13 +55,17 @@ def maven(*coordinates, without=(), boms=()):
         _run("mvn", "--batch-mode", "--quiet", "--global-settings=settings.xml", BUILD_CLASSPATH, "-Dmdep.outputFile=classpath", cwd=folder,
              env=dict(os.environ, MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC " + os.environ.get("MAVEN_OPTS", "")))
 
-    return (_once("maven", (coordinates, without, boms), install) / "classpath").read_text()
+    def has_all_jars(folder):
+        """They are in Maven's cache, which may have been emptied since."""
+        return all(map(os.path.exists, (folder / "classpath").read_text().split(":")))
+
+    return (_once("maven", (coordinates, without, boms), install, has_all_jars) / "classpath").read_text()
 
 
-def zookeeper(version):
-    """The class path of ZooKeeper's server and client."""
+def zookeeper(version, *more):
+    """The class path of ZooKeeper's server and client, and of further libraries."""
     return maven(f"org.apache.zookeeper:zookeeper:{version}", "io.dropwizard.metrics:metrics-core:4.1.12.1",
-                 "org.xerial.snappy:snappy-java:1.1.10.5", "commons-cli:commons-cli:1.5.0", "org.slf4j:slf4j-simple:2.0.13",
+                 "org.xerial.snappy:snappy-java:1.1.10.5", "commons-cli:commons-cli:1.5.0", "org.slf4j:slf4j-simple:2.0.13", *more,
                  without=("ch.qos.logback:*",))
 
 
