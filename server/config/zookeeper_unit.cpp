@@ -69,6 +69,18 @@ std::vector<std::filesystem::path> sorted_entries(const std::filesystem::path& f
   return entries;
 }
 
+constexpr std::string_view white_space_of_file = " \t\r\n\f";
+
+/// Appends the meaning of an escape in an argument file of the JVM. `at` is after the backslash. Returns where the escape ends.
+std::size_t add_escape(const std::string& text, std::size_t at, std::string& word) {
+  const char letter = text[at];
+  if (letter == '\n' || letter == '\r')  // The word continues after the indentation of the next line.
+    return std::min(text.find_first_not_of(white_space_of_file, at), text.size()) - 1;
+  const auto control = std::string_view("nrtf").find(letter);
+  word += control == std::string_view::npos ? letter : "\n\r\t\f"[control];
+  return at;
+}
+
 }  // namespace
 
 void jvm_flags::add_argument(const std::string& argument) {
@@ -80,23 +92,28 @@ void jvm_flags::add_argument(const std::string& argument) {
 }
 
 std::vector<std::string> split_jvm_arguments(const std::string& text, bool is_argument_file) {
+  const std::string_view white_space = is_argument_file ? white_space_of_file : " \t\r\n\f\v";
   std::vector<std::string> words;
   std::string word;
   char quote = 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
     const char letter = text[at];
-    if (quote != 0 && is_argument_file && letter == '\\' && at + 1 < text.size())
-      word += text[++at];
-    else if (quote != 0 && letter == quote)
+    // In a file, the end of a line closes a quote.
+    if (is_argument_file && (letter == '\n' || letter == '\r')) quote = 0;
+    if (quote != 0 && is_argument_file && letter == '\\' && at + 1 < text.size()) {
+      at = add_escape(text, at + 1, word);
+    } else if (quote != 0 && letter == quote) {
       quote = 0;
-    else if (quote == 0 && (letter == '"' || letter == '\''))
+    } else if (quote == 0 && (letter == '"' || letter == '\'')) {
       quote = letter;
-    else if (quote == 0 && is_argument_file && letter == '#' && word.empty())
-      at = std::min(text.find('\n', at), text.size());
-    else if (quote == 0 && std::string_view(" \t\r\n").find(letter) != std::string_view::npos)
+    } else if (quote == 0 && is_argument_file && letter == '#') {
+      word.clear();  // The JVM drops a word in which a comment begins.
+      at = std::min(text.find_first_of("\r\n", at), text.size());
+    } else if (quote == 0 && white_space.find(letter) != std::string_view::npos) {
       words.push_back(std::exchange(word, {}));
-    else
+    } else {
       word += letter;
+    }
   }
   words.push_back(word);
   std::erase(words, "");
