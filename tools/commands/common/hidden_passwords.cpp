@@ -31,8 +31,8 @@ void hide_passwords(std::span<char*> arguments) {
       start = equals + 1;
     } else if (word == "addauth") {
       hidden_words = 2;
-    } else if (const auto command = word.find("addauth "); command != word.npos) {
-      start = command + std::string_view("addauth ").size();
+    } else if (const auto command = word.find("addauth"); command != word.npos) {
+      start = std::min(word.find_first_of(" \t\r\n\f\v", command), word.size() - 1) + 1;
     }
     std::fill(argument + start, argument + word.size(), 'x');
   }
