@@ -142,6 +142,7 @@ std::vector<java_property> java_properties(std::string_view text) {
 std::optional<std::int64_t> parse_java_number(const std::string& text) {
   const bool is_hexadecimal = text.starts_with("0x") || text.starts_with("0X");
   const std::size_t prefix_size = is_hexadecimal ? 2 : text.starts_with('+') ? 1 : 0;
+  if (prefix_size != 0 && text[prefix_size] == '-') return std::nullopt;
   return parse_integer<std::int64_t>(text.substr(prefix_size), is_hexadecimal ? 16 : 10);
 }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "base/text.hpp"
@@ -48,10 +47,11 @@ std::vector<mounted_folder> read_mounts(const std::filesystem::path& table) {
 std::vector<mounted_folder> parse_mounts(std::istream& table) {
   std::vector<mounted_folder> mounts;
   for (std::string line; std::getline(table, line);) {
-    std::istringstream words(line);
-    std::string id, parent, device, root, at, flags;
-    if (words >> id >> parent >> device >> root >> at >> flags)
-      mounts.push_back({device, unescaped_mount_path(root), unescaped_mount_path(at), flags.starts_with("ro")});
+    // Only blanks separate the fields. The kernel does not escape all other white space in a path.
+    enum field : std::uint8_t { device = 2, root, at, flags };
+    if (const auto fields = split(line, ' '); fields.size() > flags)
+      mounts.push_back({fields[device], unescaped_mount_path(fields[root]), unescaped_mount_path(fields[at]),
+                        fields[flags].starts_with("ro")});
   }
   return mounts;
 }
