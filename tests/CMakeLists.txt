@@ -161,6 +161,12 @@ troupe_unit_test(tools/operations/status troupe_operations_status)
 troupe_unit_test(tools/shell troupe_cli)
 troupe_unit_test(tools/deployment troupe_deployment)
 troupe_unit_test(tools/migration troupe_migration troupe_server)
+troupe_unit_test(parsers troupe_migration troupe_cli troupe_named troupe_server)
+# A test cannot link the library of the commands, which has the executable's `main`.
+foreach(source common/hidden_passwords common/time_argument setup/settings_text)
+  target_sources(test_parsers PRIVATE ${PROJECT_SOURCE_DIR}/tools/commands/${source}.cpp)
+  set_source_files_properties(${PROJECT_SOURCE_DIR}/tools/commands/${source}.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endforeach()
 
 set(arguments_plugin_interface ${CMAKE_CXX_COMPILER})
 set(arguments_other_caf ${CMAKE_CXX_COMPILER})
