@@ -94,7 +94,12 @@ TEST_CASE("the time that an acquire would wait is over when it is refused: it do
   CHECK(p.code<r::lock_held>(lock, r::acquire{300ms}) == refused);
   p.ask<c::done>(p.client, c::remove{path, -1});
   p.ask<r::lock_held>(lock, r::acquire{10'000ms});
-  std::this_thread::sleep_for(500ms);
+  // This wait is as long and begins later, so when it is over, the first one is over too.
+  auto waiting = r::spawn_lock(p.system, p.client, {path, "", 1'000ms});
+  CHECK(p.code<r::lock_held>(waiting, r::acquire{300ms}) == c::code::deadline_passed);
+  p.ask<c::done>(waiting, r::stop{});
+  constexpr auto holds_already = static_cast<std::int32_t>(zk::err::bad_arguments);
+  CHECK(p.code<r::lock_held>(lock, r::acquire{}) == holds_already);
   CHECK(p.children(path) == 2);
   p.ask<c::done>(lock, r::stop{});
 }

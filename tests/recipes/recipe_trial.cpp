@@ -58,7 +58,7 @@ int run(const std::vector<std::uint16_t>& ports) {
     if (command == "finish") break;
     try {
       if (command == "progress") wait_for_progress(parts, wrong);
-      if (command == "expire") clients.at(who)->expire();
+      if (command == "expire") clients.at(who)->expire(*steady.front());
       if (command == "cut")
         for (auto* all : {&clients, &steady})
           for (auto& c : *all) c->cut();

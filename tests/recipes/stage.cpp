@@ -39,13 +39,23 @@ void actor_client::cut() {
   wait("a connection after a cut", [&] { return connects_ > before; });
 }
 
-void actor_client::expire() {
-  auto before = expiries_.load(), connects = connects_.load();
+void actor_client::expire(const actor_client& witness) {
+  const std::string path = "/trial/expiring";
+  caf::scoped_actor self(actor_->home_system());
+  const auto before = expiries_.load(), connects = connects_.load();
+  // The ephemeral znode shows the witness when the session has expired.
+  wait("an ephemeral znode", [&] {
+    std::int32_t code = 0;
+    ask<client::created>(self, actor_, client::create{path, "", client::create_mode::ephemeral}, &code);
+    return code == 0 || code == static_cast<std::int32_t>(zk::err::node_exists);
+  });
   for (auto& p : proxies_) p->cut();
-  std::this_thread::sleep_for(session_timeout + 1'000ms);
+  wait("the end of a session", [&] {
+    const auto found = ask<client::existing>(self, *witness, client::linearizable<client::exists>{{path}});
+    return found && !found->stat;
+  });
   for (auto& p : proxies_) p->mend();
-  wait("a connection after a long cut", [&] { return connects_ > connects; });
-  if (expiries_ == before) return expire();  // while the ensemble had no leader, time did not count
+  wait("a new session", [&] { return expiries_ > before && connects_ > connects; });
 }
 
 }  // namespace troupe::recipes_trial

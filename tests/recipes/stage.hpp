@@ -30,8 +30,8 @@ class actor_client {
 
   /// Breaks its connection; back when it is connected again.
   void cut();
-  /// Cuts it off until its session is over; back when it has another.
-  void expire();
+  /// Cuts it off until its session is over; back when it has another. The witness must stay connected.
+  void expire(const actor_client& witness);
   int expiries() const { return expiries_; }
 
  private:
