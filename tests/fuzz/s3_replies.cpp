@@ -14,7 +14,6 @@ void check_listing(const backup::s3_reply& page, std::int64_t as_of_ms) try {
   listing.add_page(page);
   const auto names = listing.names();
   for (const auto& name : names) FUZZ_CHECK(!name.empty() && name.find('/') == name.npos, name);
-  FUZZ_CHECK(names.empty() || listing.download_window({names.begin(), names.end()}) != 0);
   listing.add_page(page);
   FUZZ_CHECK(listing.query().empty());
 } catch (const persistence::storage_error&) {

@@ -16,6 +16,7 @@
 
 #include "base/child_process.hpp"
 #include "base/process_group_guard.hpp"
+#include "persistence/backup/repository/download_queue.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/repository/target.hpp"
 #include "persistence/store/file_io.hpp"
@@ -100,6 +101,96 @@ class child {
   bool ended_ = false;
 };
 
+fs::path unique_file_in(const fs::path& directory, const char* what) {
+  static std::atomic<unsigned> number{0};
+  return directory / ("new-" + std::to_string(::getpid()) + "-" + what + std::to_string(++number));
+}
+
+std::string content_of(const fs::path& file) {
+  const auto fd = persistence::open_file(file, O_RDONLY);
+  const auto size = fs::file_size(file);
+  // A truncated listing would look like lost files.
+  if (size > longest_output)
+    throw storage_error("a repository command printed more than 64 MiB; list only the files of this repository");
+  return persistence::read_at(fd, file, size, 0);
+}
+
+/// One run of a repository command. `local` is the name of a file in `directory`.
+class running_command {
+ public:
+  running_command(const target_options& options, const fs::path& directory, const char* what,
+                  const std::string& command, const std::string& name, const fs::path& local)
+      : options_(options),
+        description_(name.empty() ? std::string(what) : what + (" of " + name)),
+        output_(unique_file_in(directory, "out"), true),
+        errors_(unique_file_in(directory, "err"), true),
+        process_(filled_in(command, name, local.empty() ? "" : "./" + local.string()), directory, output_.file(),
+                 errors_.file()) {}
+
+  /// Waits for the end of the command, and returns what it printed.
+  std::string finish() {
+    int status = 0;
+    while (!process_.ended(status)) {
+      if (options_.cancelled()) throw storage_error(description_ + ": cancelled");
+      if (std::chrono::steady_clock::now() - begun_ > std::chrono::milliseconds(options_.patience_ms))
+        throw storage_error(description_ + ": the command timed out after " +
+                            std::to_string(options_.patience_ms / 1000) +
+                            " s; check that the repository is reachable, or raise command-timeout");
+      std::this_thread::sleep_for(look_every);
+    }
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return content_of(output_.file());
+    const auto why = last_line(content_of(errors_.file()));
+    throw storage_error(description_ + ": the command failed with " + exit_status_text(status) +
+                        (why.empty() ? " and printed no error" : ": " + why));
+  }
+
+ private:
+  const target_options& options_;
+  std::string description_;
+  fetched output_, errors_;
+  std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+  child process_;
+};
+
+/// A `get` that runs beside others. It has its own working directory, because the command may use a fixed name for a temporary file.
+class command_download final : public download_queue::download {
+ public:
+  command_download(const target_options& options, const fs::path& scratch, const std::string& name)
+      : file_(unique_file_in(scratch, "get"), true),
+        directory_(scratch),
+        command_(options, directory_.path(), "get", options.commands.get, name, file_.file().filename()) {}
+  /// A command that is killed may leave a lock behind, at which every later command would fail. So it may run to its end.
+  ~command_download() override {
+    if (!has_waited_) wait();
+  }
+  command_download(const command_download&) = delete;
+  command_download& operator=(const command_download&) = delete;
+
+  std::optional<fetched> finish() override {
+    const auto written = directory_.path() / file_.file().filename();
+    std::error_code error;
+    const bool has_file = wait() && fs::is_regular_file(written, error);
+    if (has_file) fs::rename(written, file_.file(), error);
+    if (has_file && !error) return std::move(file_);
+    return std::nullopt;
+  }
+
+ private:
+  /// False if the command has failed. The download alone reports why.
+  bool wait() try {
+    has_waited_ = true;
+    command_.finish();
+    return true;
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+
+  fetched file_;
+  private_directory directory_;
+  running_command command_;
+  bool has_waited_ = false;
+};
+
 class command_target : public target {
  public:
   explicit command_target(const target_options& o) : options_(o), scratch_(scratch_directory(o)) {}
@@ -111,16 +202,12 @@ class command_target : public target {
     fs::remove(made);
   }
 
-  fetched get(const std::string& name) const override {
-    fetched out(unique("get"), true);
-    run("get", options_.commands.get, name, out.file().filename());
-    std::error_code ignored;
-    if (!fs::is_regular_file(out.file(), ignored))
-      throw storage_error("get of " + name + ": the command succeeded but wrote no file; it must write to %p");
-    return out;
-  }
+  fetched get(const std::string& name) const override { return downloads_.get(name); }
+
+  void read_ahead(const std::vector<std::string>& names) const override { downloads_.announce(names); }
 
   std::vector<std::string> list() const override {
+    read_ahead({});
     std::istringstream lines(run_list());
     std::vector<std::string> out;
     for (std::string line; std::getline(lines, line);) {
@@ -138,6 +225,15 @@ class command_target : public target {
   std::string place(const std::string& name) const override { return name; }
 
  private:
+  fetched get_alone(const std::string& name) const {
+    fetched out(unique_file_in(scratch(), "get"), true);
+    run("get", options_.commands.get, name, out.file().filename());
+    std::error_code ignored;
+    if (!fs::is_regular_file(out.file(), ignored))
+      throw storage_error("get of " + name + ": the command succeeded but wrote no file; it must write to %p");
+    return out;
+  }
+
   /// `aws s3 ls` and `rclone lsf` fail on a place without files, and the exit code does not tell that from an outage. After a
   /// successful `put` the place is not empty, so a second failure is a real one.
   std::string run_list() const {
@@ -157,7 +253,7 @@ class command_target : public target {
   }
 
   void put_marker(const std::string& why) const {
-    const fetched marker(unique("marker"), true);
+    const fetched marker(unique_file_in(scratch(), "marker"), true);
     persistence::write_at(persistence::open_file(marker.file(), O_WRONLY | O_CREAT | O_EXCL), marker.file(),
                           "This is a backup repository of Troupe.\n", 0);
     try {
@@ -167,44 +263,19 @@ class command_target : public target {
     }
   }
 
-  fs::path unique(const char* what) const {
-    static std::atomic<unsigned> number{0};
-    return scratch_.path() / ("new-" + std::to_string(::getpid()) + "-" + what + std::to_string(++number));
-  }
-
-  /// Returns what it printed.
+  /// Runs a command while no other one runs, and returns what it printed.
   std::string run(const char* what, const std::string& command, const std::string& name, const fs::path& local) const {
-    const fetched output(unique("out"), true);
-    const fetched errors(unique("err"), true);
-    const auto begun = std::chrono::steady_clock::now();
-    const auto said = name.empty() ? std::string(what) : what + (" of " + name);
-    int status = 0;
-    child process(filled_in(command, name, local.empty() ? "" : "./" + local.string()), scratch_.path(), output.file(),
-                  errors.file());
-    while (!process.ended(status)) {
-      if (options_.cancelled()) throw storage_error(said + ": cancelled");
-      if (std::chrono::steady_clock::now() - begun > std::chrono::milliseconds(options_.patience_ms))
-        throw storage_error(said + ": the command timed out after " + std::to_string(options_.patience_ms / 1000) +
-                            " s; check that the repository is reachable, or raise command-timeout");
-      std::this_thread::sleep_for(look_every);
-    }
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return content_of(output.file());
-    const auto why = last_line(content_of(errors.file()));
-    throw storage_error(said + ": the command failed with " + exit_status_text(status) +
-                        (why.empty() ? " and printed no error" : ": " + why));
-  }
-
-  static std::string content_of(const fs::path& file) {
-    const auto fd = persistence::open_file(file, O_RDONLY);
-    const auto size = fs::file_size(file);
-    // A truncated listing would look like lost files.
-    if (size > longest_output)
-      throw storage_error("a repository command printed more than 64 MiB; list only the files of this repository");
-    return persistence::read_at(fd, file, size, 0);
+    downloads_.pause();
+    return running_command(options_, scratch(), what, command, name, local).finish();
   }
 
   target_options options_;
   private_directory scratch_;
+  mutable download_queue downloads_{
+      {.start =
+           [this](const std::string& name) { return std::make_unique<command_download>(options_, scratch(), name); },
+       .get_alone = [this](const std::string& name) { return get_alone(name); },
+       .bytes_of = [](const std::string&) { return 0; }}};
   mutable bool has_listed_ = false;
 };
 

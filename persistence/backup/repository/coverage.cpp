@@ -10,12 +10,30 @@ namespace troupe::backup {
 
 namespace {
 
-std::vector<restorable_range> ranges_of(const contents& all) {
+/// contents::end_of for each base backup, at the cost of one.
+std::vector<zxid_t> ends_of_bases(const contents& all) {
+  auto files = all.log;
+  std::ranges::sort(files, {}, &log_piece::after);
+  std::vector<log_piece> unbroken;
+  for (const auto& file : files) {
+    if (unbroken.empty() || file.after > unbroken.back().last) unbroken.push_back(file);
+    unbroken.back().last = std::max(unbroken.back().last, file.last);
+  }
+  std::vector<zxid_t> ends;
+  ends.reserve(all.bases.size());
+  for (const auto& base : all.bases) {
+    const auto later = std::ranges::upper_bound(unbroken, base.last, {}, &log_piece::after);
+    ends.push_back(later == unbroken.begin() ? base.last : std::max(base.last, std::prev(later)->last));
+  }
+  return ends;
+}
+
+std::vector<restorable_range> ranges_of(const contents& all, const std::vector<zxid_t>& ends) {
   std::vector<restorable_range> of_bases;
   of_bases.reserve(all.bases.size());
-  for (const auto& base : all.bases) {
-    const auto last = all.end_of(base);
-    of_bases.push_back({base.checkpoint, last, base.checkpoint_ms, last == base.last ? base.last_ms : 0});
+  for (std::size_t i = 0; i < all.bases.size(); ++i) {
+    const auto& base = all.bases[i];
+    of_bases.push_back({base.checkpoint, ends[i], base.checkpoint_ms, ends[i] == base.last ? base.last_ms : 0});
   }
   std::stable_sort(of_bases.begin(), of_bases.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
   std::vector<restorable_range> joined;
@@ -40,8 +58,8 @@ zxid_t next_log_file(const contents& all, zxid_t end) {
   return first;
 }
 
-bool begins_timeline(const contents& all, const gap& between) {
-  const auto& before = *std::ranges::find(all.bases, between.after, [&](const auto& base) { return all.end_of(base); });
+bool begins_timeline(const contents& all, const std::vector<zxid_t>& ends, const gap& between) {
+  const auto& before = *(all.bases.begin() + (std::ranges::find(ends, between.after) - ends.begin()));
   const auto& after = *std::ranges::find(all.bases, between.resumes, &manifest::checkpoint);
   if (before.history.id != 0 && after.history.id != 0) {
     if (!conflicts(relate(lineage_of(before), lineage_of(after)))) return false;
@@ -74,7 +92,8 @@ const gap* coverage::open_gap() const { return !gaps.empty() && gaps.back().resu
 
 coverage coverage_of(const contents& all, zxid_t known_archived) {
   coverage out;
-  out.ranges = ranges_of(all);
+  const auto ends = ends_of_bases(all);
+  out.ranges = ranges_of(all, ends);
   for (std::size_t i = 0; i < out.ranges.size(); ++i) {
     gap next;
     next.after = out.ranges[i].last;
@@ -83,7 +102,7 @@ coverage coverage_of(const contents& all, zxid_t known_archived) {
     if (next.resumes != 0 && (next.until == 0 || next.until > next.resumes)) next.until = next.resumes;
     if (next.until == 0 && known_archived > next.after) next.until = known_archived;
     if (next.until == 0) continue;
-    next.new_timeline = next.resumes != 0 && begins_timeline(all, next);
+    next.new_timeline = next.resumes != 0 && begins_timeline(all, ends, next);
     out.gaps.push_back(next);
   }
   return out;

@@ -9,6 +9,8 @@
 #include "cluster/tree/look_ahead.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/log_junction.hpp"
+#include "persistence/backup/repository/log_sequence.hpp"
+#include "persistence/backup/repository/test_findings.hpp"
 #include "persistence/backup/repository/time_limit.hpp"
 #include "persistence/checkpoint/checkpoint_copy.hpp"
 
@@ -84,7 +86,8 @@ class restoration {
   }
   time_limit& limit() { return limit_; }
   bool done() const { return done_; }
-  /// These two require that the base backup has been read.
+  /// These three require that the base backup has been read.
+  const restored_tree& result() const { return *to_; }
   zxid_t zxid() const { return to_->tree().zxid(); }
   std::unique_ptr<restored_tree> take_result() { return std::move(to_); }
 
@@ -140,6 +143,21 @@ std::string hint_of(const manifest& m, zxid_t good) {
   return "; the state before this file can be restored: --backup=" + m.name + " --to-zxid=" + zxid_text(good);
 }
 
+/// Runs `read`, and adds the hint to its errors.
+void with_hint(const std::function<void()>& read, const manifest& m, zxid_t good) try {
+  read();
+} catch (const corrupted_file& e) {
+  throw corrupted_file(e.what() + hint_of(m, good));
+} catch (const unreadable_file& e) {
+  throw unreadable_file(e.what() + hint_of(m, good), e.kind());
+} catch (const storage_error& e) {
+  throw storage_error(e.what() + hint_of(m, good));
+}
+
+void require_end_of(const log_piece& file, zxid_t reached) {
+  if (reached != file.last) throw corrupted_file(file.name() + ": ends at " + zxid_text(reached));
+}
+
 /// For a restore that uses up the log of its base backup without passing the moment.
 void require_nothing_later(const contents& all, const manifest& m, const moment& when) {
   const auto end = all.end_of(m);
@@ -159,7 +177,10 @@ void require_nothing_later(const contents& all, const manifest& m, const moment&
 std::vector<log_piece> log_to_apply(const contents& all, const manifest& base, const moment& when) {
   const auto intact = without_marked_files(all);
   const bool suffices = intact.end_of(base) >= std::min(all.end_of(base), when.zxid.value_or(INT64_MAX));
-  return pieces_after(base.last, suffices ? intact.log : all.log);
+  auto log = pieces_after(base.last, suffices ? intact.log : all.log);
+  // Files after the moment must not be downloaded ahead.
+  if (when.zxid) std::erase_if(log, [&](const log_piece& file) { return file.after >= *when.zxid; });
+  return log;
 }
 
 /// Where the log of `base` ends, the records in a later base backup may continue the history, with the times of another clock.
@@ -191,9 +212,10 @@ const manifest* base_before(const store& from, const contents& all, const manife
 }
 
 /// If `base_file` is not null, it receives the file of the base backup for a second read. Otherwise a downloaded base backup is
-/// removed before the log is read.
+/// removed before the log is read. `suffices` is asked after each log file, and true ends the restore there.
 std::unique_ptr<restored_tree> rebuild(const store& from, const contents& all, const manifest& m, const moment& when,
-                                       const progress& told, std::optional<saved_file>* base_file) {
+                                       const progress& told, std::optional<saved_file>* base_file,
+                                       const std::function<bool(const restored_tree&)>& suffices = {}) {
   // Only the records have times; any other request can be refused before the work.
   if (!when.time_ms) require_nothing_later(all, m, when);
   restoration to(from, m, when);
@@ -207,27 +229,25 @@ std::unique_ptr<restored_tree> rebuild(const store& from, const contents& all, c
       [&](std::uint64_t done, std::uint64_t) { told(done, all_bytes); });
   if (base_file != nullptr) base_file->emplace(std::move(*file));
   file.reset();
-  from.read_ahead(log);
-  auto bytes_done = m.bytes;
-  for (const auto& piece : log) {
-    told(bytes_done, all_bytes);
-    bytes_done += bytes_of_a_piece;
+  for (log_sequence files(from, log); !files.at_end();) {
+    told(m.bytes + files.files_read() * bytes_of_a_piece, all_bytes);
     if (when.zxid && (to.done() || to.zxid() >= *when.zxid)) break;
     const bool only_for_times = to.done();
-    const auto good = to.zxid();
+    const auto apply_next_file = [&] {
+      const auto read =
+          files.read_next([&](container_reader& parts, const log_piece& range) { to.read_log(parts, m, range); });
+      if (!to.done()) require_end_of(read, to.zxid());
+    };
     try {
-      read_or_merged(from, piece, [&](container_reader& parts) { to.read_log(parts, m, piece); });
-    } catch (const corrupted_file& e) {
+      with_hint(apply_next_file, m, to.zxid());
+    } catch (const corrupted_file&) {
       if (only_for_times) break;  // Nothing after this file could be restored.
-      throw corrupted_file(e.what() + hint_of(m, good));
+      throw;
     } catch (const unreadable_file& e) {
       if (only_for_times && e.kind() == problem_kind::key_mismatch) break;
-      throw unreadable_file(e.what() + hint_of(m, good), e.kind());
-    } catch (const storage_error& e) {
-      throw storage_error(e.what() + hint_of(m, good));
+      throw;
     }
-    if (!to.done() && to.zxid() != piece.last)
-      throw corrupted_file(piece.name() + ": ends at " + zxid_text(to.zxid()) + hint_of(m, good));
+    if (suffices && suffices(to.result())) break;
   }
   if (when.time_ms && !when.zxid && to.done()) add_later_backups(from, all, m, to.limit());
   to.limit().require_unambiguous(to.zxid());
@@ -252,21 +272,67 @@ void reread_rows(const saved_file& file, const persistence::state_sum& expected,
   file.read(read, no_progress);
 }
 
+verdict verdict_of(const tree::database& tree) {
+  return {tree.zxid(), tree.node_count(), tree.session_count(), {}, {}};
+}
+
+/// Follows the replay of one restore test, and ends it where an earlier test has done the rest.
+class shared_replay {
+ public:
+  shared_replay(const store& from, const contents& all, const manifest& base, test_findings& findings)
+      : from_(from), all_(all), base_(base), findings_(findings) {}
+
+  /// After each log file. True if the rest of the log has been applied to an equal tree. Throws if that has failed and would fail again.
+  bool joins_earlier(const restored_tree& restored) {
+    const auto zxid = restored.tree().zxid();
+    if (!start_) start_.emplace(zxid, state_of(restored));
+    reached_ = verdict_of(restored.tree());
+    const auto earlier = findings_.replays.find(zxid);
+    if (earlier == findings_.replays.end() || earlier->second.start != state_of(restored)) return false;
+    reached_ = earlier->second.reached;
+    const auto rest = pieces_after(reached_->last, all_.log);
+    if (rest.empty()) return true;
+    // The failure may have been an outage, or may show only in a tree. If the file can be read now, this replay goes on.
+    with_hint([&] { read_through(rest.front()); }, base_, reached_->last);
+    reached_ = verdict_of(restored.tree());
+    return false;
+  }
+  /// For a replay that has ended, also by a failure.
+  void record() const {
+    if (start_) findings_.replays[start_->first] = {start_->second, reached_.value()};
+  }
+  /// Nothing if the base backup has no log file.
+  const std::optional<verdict>& reached() const { return reached_; }
+
+ private:
+  test_findings::replay_state state_of(const restored_tree& restored) const {
+    const auto& tree = restored.tree();
+    std::uint64_t session_sum = 0;
+    tree.for_each_session([&](session_id id, const auto&) { session_sum += derived_id(std::to_string(id)); });
+    return {.of = test_findings::owner_of(base_),
+            .tree_sum = tree.sum(),
+            .session_sum = session_sum,
+            .znodes = tree.node_count(),
+            .level = tree.level(),
+            .epoch = tree.epochs().last_id(),
+            .time_ms = restored.time_ms()};
+  }
+  void read_through(const log_piece& file) const {
+    read_or_merged(from_, file, [&](container_reader& parts) { read_log_of(base_, parts); });
+  }
+
+  const store& from_;
+  const contents& all_;
+  const manifest& base_;
+  test_findings& findings_;
+  std::optional<std::pair<zxid_t, test_findings::replay_state>> start_;  ///< after the first log file
+  std::optional<verdict> reached_;
+};
+
 }  // namespace
 
 void read_or_merged(const store& from, const log_piece& piece, const std::function<void(container_reader&)>& read) {
-  try {
-    from.open(piece).read(read, no_progress);
-  } catch (const storage_error&) {
-    const auto names = from.file_names();
-    if (std::ranges::find(names, piece.name()) != names.end()) throw;
-    for (const auto& name : names) {
-      const auto merged = parse_log_name(name);
-      if (merged && merged->series == piece.series && merged->after <= piece.after && merged->last >= piece.last)
-        return from.open(*merged).read(read, no_progress);
-    }
-    throw;
-  }
+  log_sequence(from, {piece}).read_next([&](container_reader& parts, const log_piece&) { read(parts); });
 }
 
 std::optional<manifest> choose(const contents& all, const moment& when) {
@@ -321,15 +387,18 @@ void for_each_record(const store& from, const contents& all, zxid_t first,
   std::ranges::stable_sort(bases, {}, &manifest::checkpoint);
   for (const auto& m : bases) {
     const auto end = all.end_of(m);
-    const auto take_log = [&](container_reader& parts) {
+    const auto take_log = [&](container_reader& parts, const log_piece& range) {
+      last_listed = range.last;
       take(parts);
       if (last <= end) require_log_of(m, parts.label());
     };
     const auto log = pieces_after(std::max(m.last, last), all.log);
-    last_listed = log.empty() ? m.last : log.back().last;
+    last_listed = m.last;
     if (m.last > last && wanted) from.open(m).read(take, no_progress);
-    for (const auto& piece : log)
-      if (wanted && piece.last > last) read_or_merged(from, piece, take_log);
+    for (log_sequence files(from, log); wanted && !files.at_end();) {
+      const auto read = files.read_next(take_log);
+      if (wanted) require_end_of(read, last);
+    }
   }
 }
 
@@ -345,38 +414,53 @@ std::int64_t end_time_ms(const store& from, const contents& all, const restorabl
       });
   };
   read_or_merged(from, *piece, read_through);
-  if (last.zxid != range.last) throw corrupted_file(piece->name() + ": ends at " + zxid_text(last.zxid));
+  require_end_of(*piece, last.zxid);
   return time_of(last);
 }
 
 verdict verify(const store& from, const contents& all, const manifest& m, const progress& told,
+               tree::tree_sum ensemble_digest) {
+  test_findings none;
+  return verify(from, all, m, none, told, ensemble_digest);
+}
+
+verdict verify(const store& from, const contents& all, const manifest& m, test_findings& findings, const progress& told,
                tree::tree_sum ensemble_digest) {
   verdict out;
   tree_outline checkpoint;
   {
     auto unmarked = all;
     unmarked.corrupted.clear();  // A test that passes removes the marks, so it has to read those files.
-    const auto restored = restore(from, unmarked, m, {.digest = ensemble_digest}, told);
+    shared_replay replay(from, all, m, findings);
+    std::unique_ptr<restored_tree> restored;
+    try {
+      restored = rebuild(from, unmarked, m, {.digest = ensemble_digest}, told, nullptr,
+                         [&](const restored_tree& so_far) { return replay.joins_earlier(so_far); });
+    } catch (const storage_error&) {
+      replay.record();
+      throw;
+    }
+    replay.record();
     const auto& rows = restored->rows();
     if (rows.count != m.rows || rows.hash != m.digest)
       throw storage_error("the backup " + m.name + " does not match the digest in its manifest; take a new backup");
     checkpoint = restored->checkpoint();
-    const auto& tree = restored->tree();
-    out.last = tree.zxid();
-    out.znodes = tree.node_count();
-    out.sessions = tree.session_count();
+    out = replay.reached().value_or(verdict_of(restored->tree()));
   }
   const auto* other = base_before(from, all, m);
   if (other == nullptr) return out;
-  std::unique_ptr<restored_tree> restored;
+  const std::pair comparison(other->name, m.checkpoint);
   try {
-    restored = restore(from, all, *other, {m.checkpoint, {}}, told);
+    if (!findings.outlines.contains(comparison)) {
+      const auto restored = restore(from, all, *other, {m.checkpoint, {}}, told);
+      if (restored->tree().zxid() != m.checkpoint) return out;  // of another history
+      findings.outlines[comparison] = outline_of(restored->tree());
+    }
   } catch (const corrupted_file& e) {
     out.problem = std::string("the previous backup is corrupted: ") + e.what();
     return out;
   }
-  if (restored->tree().zxid() != m.checkpoint) return out;  // of another history
-  if (outline_of(restored->tree()) != checkpoint)
+  if (findings.outlines.at(comparison) != checkpoint)
     throw storage_error("the backups " + other->name + " and " + m.name + " lead to different trees at " +
                         zxid_text(m.checkpoint) + ": take a new one on another node, and compare (troupe diff)");
   out.compared_with = other->name;

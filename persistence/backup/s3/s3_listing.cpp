@@ -79,15 +79,9 @@ std::string s3_listing::version_of(const std::string& name) const {
   return found == objects_.end() || found->second.deleted ? "" : found->second.version;
 }
 
-std::size_t s3_listing::download_window(const std::deque<std::string>& names) const {
-  auto room = most_download_bytes;
-  std::size_t count = 0;
-  for (; count < std::min(names.size(), most_downloads); ++count) {
-    const auto found = objects_.find(names[count]);
-    if (found == objects_.end() || found->second.bytes > room) return std::max<std::size_t>(count, 1);
-    room -= found->second.bytes;
-  }
-  return count;
+std::uint64_t s3_listing::bytes_of(const std::string& name) const {
+  const auto found = objects_.find(name);
+  return found == objects_.end() ? UINT64_MAX : found->second.bytes;
 }
 
 std::string s3_name_in(const std::string& prefix, const std::string& key) {

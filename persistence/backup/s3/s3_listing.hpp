@@ -1,7 +1,6 @@
 #pragma once
 /// The files of a repository in S3, from the pages of a listing, and what follows from them. Pure.
 
-#include <deque>
 #include <map>
 
 #include "persistence/backup/s3/s3_reply.hpp"
@@ -11,9 +10,6 @@ namespace troupe::backup {
 
 class s3_listing {
  public:
-  static constexpr std::size_t most_downloads = 8;
-  static constexpr std::uint64_t most_download_bytes = std::uint64_t{64} << 20;
-
   /// With `as_of_ms`, the listing has the versions that were current at that time.
   s3_listing(std::string prefix, std::int64_t as_of_ms);
 
@@ -27,12 +23,12 @@ class s3_listing {
   std::string version_of(const std::string& name) const;
   /// The name under which a download gives the version.
   const std::string& version_parameter() const { return version_parameter_; }
-  /// How many of these files, from the first on, may be downloaded at once. The first always may.
-  std::size_t download_window(const std::deque<std::string>& names) const;
+  /// UINT64_MAX if the size is not known, so that such a file is downloaded alone.
+  std::uint64_t bytes_of(const std::string& name) const;
 
  private:
   struct object {
-    std::uint64_t bytes = most_download_bytes;  ///< so that a file of unknown size is downloaded alone
+    std::uint64_t bytes = UINT64_MAX;
     std::int64_t modified_ms = 0;
     std::string version;
     bool deleted = false;

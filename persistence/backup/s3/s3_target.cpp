@@ -3,9 +3,9 @@
 #include <fcntl.h>
 
 #include <algorithm>
-#include <deque>
 
 #include "base/clock.hpp"
+#include "persistence/backup/repository/download_queue.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/repository/target.hpp"
 #include "persistence/backup/s3/s3_client.hpp"
@@ -20,6 +20,27 @@ namespace fs = std::filesystem;
 using persistence::storage_error;
 
 namespace {
+
+/// The client repeats a request during an outage, so a failure is final.
+class s3_download final : public download_queue::download {
+ public:
+  s3_download(s3_client& client, s3_request request)
+      : client_(client),
+        request_(std::move(request)),
+        file_(request_.download_to, true),
+        transfer_(client.start_early(request_)) {}
+
+  std::optional<fetched> finish() override {
+    client_.send(request_, std::move(transfer_));
+    return std::move(file_);
+  }
+
+ private:
+  s3_client& client_;
+  s3_request request_;
+  fetched file_;
+  std::unique_ptr<http_transfer> transfer_;
+};
 
 class s3_target : public target {
  public:
@@ -43,17 +64,9 @@ class s3_target : public target {
     fs::remove(made);
   }
 
-  fetched get(const std::string& name) const override {
-    auto next =
-        listing_ && !announced_.empty() && announced_.front() == name ? take_announced() : prepare_download(name);
-    client_.send(next.request, std::move(next.transfer));
-    return std::move(next.file);
-  }
+  fetched get(const std::string& name) const override { return downloads_.get(name); }
 
-  void read_ahead(const std::vector<std::string>& names) const override {
-    downloads_.clear();
-    announced_.assign(names.begin(), names.end());
-  }
+  void read_ahead(const std::vector<std::string>& names) const override { downloads_.announce(names); }
 
   std::vector<std::string> list() const override {
     read_ahead({});
@@ -123,31 +136,21 @@ class s3_target : public target {
     return listing_.emplace(std::move(pages));
   }
 
-  struct download {
-    fetched file;
-    s3_request request;
-    std::unique_ptr<http_transfer> transfer{};
-  };
-
-  download prepare_download(const std::string& name) const {
+  s3_request download_request(const std::string& name) const {
     const auto file = scratch() / ("download-" + std::to_string(++download_count_));
-    download out{{file, true}, {.method = "GET", .key = key_of(name), .download_to = file}};
-    if (options_.as_of_ms == 0) return out;
+    s3_request request{.method = "GET", .key = key_of(name), .download_to = file};
+    if (options_.as_of_ms == 0) return request;
     const auto version = listing().version_of(name);
     if (version.empty()) throw storage_error(place(name) + ": did not exist at " + utc_text(options_.as_of_ms));
-    out.request.query[listing().version_parameter()] = version;
-    return out;
+    request.query[listing().version_parameter()] = version;
+    return request;
   }
 
-  download take_announced() const {
-    for (const auto window = listing().download_window(announced_); downloads_.size() < window;) {
-      auto& next = downloads_.emplace_back(prepare_download(announced_[downloads_.size()]));
-      next.transfer = client_.start_early(next.request);
-    }
-    auto first = std::move(downloads_.front());
-    downloads_.pop_front();
-    announced_.pop_front();
-    return first;
+  fetched get_alone(const std::string& name) const {
+    const auto request = download_request(name);
+    fetched file(request.download_to, true);
+    send(request);
+    return file;
   }
 
   http_response send(const s3_request& request) const { return client_.send(request); }
@@ -234,8 +237,11 @@ class s3_target : public target {
   mutable s3_client client_;
   private_directory scratch_;
   mutable std::optional<s3_listing> listing_;  ///< the latest
-  mutable std::deque<std::string> announced_;
-  mutable std::deque<download> downloads_;  ///< of the first announced files
+  mutable download_queue downloads_{
+      {.start =
+           [this](const std::string& name) { return std::make_unique<s3_download>(client_, download_request(name)); },
+       .get_alone = [this](const std::string& name) { return get_alone(name); },
+       .bytes_of = [this](const std::string& name) { return listing_ ? listing_->bytes_of(name) : UINT64_MAX; }}};
   mutable std::uint64_t download_count_ = 0;
   lease_version lease_;
   bool has_versions_ = false;  ///< the lease has survived the deletion of an earlier version

@@ -59,23 +59,12 @@ TEST_CASE("times of S3 may have a fraction and an offset") {
   CHECK_FALSE(parse_s3_time(""));
 }
 
-TEST_CASE("downloads in flight are limited in number and in bytes") {
-  const auto window = [](const std::vector<std::uint64_t>& sizes) {
-    std::string page;
-    std::deque<std::string> names;
-    for (const auto size : sizes) {
-      names.push_back(std::to_string(names.size()));
-      page += "<Contents><Key>" + names.back() + "</Key><Size>" + std::to_string(size) + "</Size></Contents>";
-    }
-    s3_listing listing("", 0);
-    listing.add_page(s3_reply("<R>" + page + "</R>"));
-    return listing.download_window(names);
-  };
-  constexpr auto limit = s3_listing::most_download_bytes;
-  CHECK(window(std::vector<std::uint64_t>(9, 1)) == 8);
-  CHECK(window({limit - 1, 1}) == 2);
-  CHECK(window({limit - 1, 2}) == 1);
-  CHECK(window({limit + 1, 1}) == 1);
+TEST_CASE("a file whose size is not listed counts as too large to be downloaded beside others") {
+  s3_listing listing("", 0);
+  listing.add_page(s3_reply("<R><Contents><Key>a</Key><Size>7</Size></Contents><Contents><Key>b</Key></Contents></R>"));
+  CHECK(listing.bytes_of("a") == 7);
+  CHECK(listing.bytes_of("b") == UINT64_MAX);
+  CHECK(listing.bytes_of("c") == UINT64_MAX);
 }
 
 TEST_CASE("a listing of versions shows the files as of a time, across pages") {

@@ -19,6 +19,10 @@ class watched_repository final : public backup::target {
     const wait_notice waiting(notice_);
     return files_->get(name);
   }
+  void read_ahead(const std::vector<std::string>& names) const override {
+    const wait_notice waiting(notice_);  // Downloads that were announced earlier end first.
+    files_->read_ahead(names);
+  }
   std::vector<std::string> list() const override {
     const wait_notice waiting(notice_);
     return files_->list();
@@ -41,7 +45,6 @@ class watched_repository final : public backup::target {
   }
 
   const std::filesystem::path& scratch() const override { return files_->scratch(); }
-  void read_ahead(const std::vector<std::string>& names) const override { files_->read_ahead(names); }
   void share_with_node(const std::filesystem::path& data) override { files_->share_with_node(data); }
   std::string place(const std::string& name) const override { return files_->place(name); }
 
