@@ -97,13 +97,15 @@ class connection final : public io::fd_handler, public flow::connection {
   std::int64_t certificate_warning_from_s = 0;
 
   phase state = phase::fresh;
-  bool opened = false;            ///< the commit actor knows of it
-  bool dirty = false;             ///< in the list of those to flush
-  bool refused = false;           ///< closed for a bound or a bad frame
-  bool only_word = false;         ///< beyond the bounds: it may ask a four-letter word, and nothing else
-  bool ignores_requests = false;  ///< The node is stopping, and discards what it has not taken yet.
-  std::uint32_t events = 0;       ///< what epoll was last told
-  bool is_paced = false;          ///< the watch notifier waits for msg::drained
+  bool opened = false;               ///< the commit actor knows of it
+  bool dirty = false;                ///< in the list of those to flush
+  bool is_flush_postponed = false;   ///< It waits in the reply writer's queue for a later turn.
+  bool has_unflushed_reply = false;  ///< A reply was delivered since the last flush.
+  bool refused = false;              ///< closed for a bound or a bad frame
+  bool only_word = false;            ///< beyond the bounds: it may ask a four-letter word, and nothing else
+  bool ignores_requests = false;     ///< The node is stopping, and discards what it has not taken yet.
+  std::uint32_t events = 0;          ///< what epoll was last told
+  bool is_paced = false;             ///< the watch notifier waits for msg::drained
   bool has_small_send_buffer = false;
   std::string in;
   std::unique_ptr<actor_translator> translator;  ///< of the actor port's connections

@@ -9,11 +9,16 @@
 #include <cstring>
 #include <utility>
 
+#include "base/work.hpp"
+
 namespace troupe::gateway {
 
 namespace {
 
 using phase = connection::phase;
+
+/// The work (base/work.hpp) of ending TLS and shutting a socket down, or of closing it.
+constexpr std::uint64_t work_of_closing = 100;
 
 /// For `troupe why`.
 void record_disconnect(const connection& conn, recent_events& events) {
@@ -139,6 +144,7 @@ void connection_manager::close_after_flush(connection& conn) {
 /// Closing a socket with unread input sends RST, which may destroy the last reply in flight: a client with pipelined
 /// requests would not learn that its session has expired. So the node shuts down its side and reads on for a while.
 void connection_manager::linger(connection& conn) {
+  count_work(work_of_closing);
   conn.end_tls();
   ::shutdown(conn.fd.get(), SHUT_WR);
   enter_phase(conn, phase::lingering);
@@ -146,6 +152,7 @@ void connection_manager::linger(connection& conn) {
 }
 
 void connection_manager::drop(connection& conn) {
+  count_work(work_of_closing);
   detach_from_session(conn);
   conn.end_tls();
   if (group_.is_first()) {

@@ -176,7 +176,7 @@ class gateway_actor final : public io::pinned_actor,
     if (!connections_.find(id)) return;
     // Both directions are dead. If the connection is being read, what the client sent before is read first.
     if ((events & (EPOLLERR | EPOLLHUP)) && !(events & EPOLLIN)) return connections_.drop(conn);
-    if (events & EPOLLOUT) writer_.flush(conn);
+    if (events & EPOLLOUT) writer_.on_writable(conn);
   }
 
   void after_events() override {
@@ -198,7 +198,8 @@ class gateway_actor final : public io::pinned_actor,
     if (others.waits && flow_.has_room_at_port()) load_->wake_waiting(port_.thread);
     request_memory_.on_step(resources_, flow_.request_bytes());
     event_memory_.on_step(resources_, flow_.event_bytes());
-    if (reader_.has_queued() || certificates_.is_checking()) port_.loop.defer([] {});  // keeps the loop from sleeping
+    const bool has_work = reader_.has_queued() || writer_.has_postponed() || certificates_.is_checking();
+    if (has_work) port_.loop.defer([] {});  // keeps the loop from sleeping
   }
 
   // ---- flow::transport

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/work.hpp"
 #include "cluster/commit/reply.hpp"
 
 namespace troupe::gateway {
@@ -16,6 +17,13 @@ namespace {
 using phase = connection::phase;
 
 constexpr std::size_t kept_output = 256 << 10;  ///< an empty buffer with more capacity than this is released
+
+/// A turn has this much work (base/work.hpp) for new output, as much again for the replies among the rest, and as much for
+/// postponed flushes.
+constexpr std::uint64_t flush_budget = 20'000;
+/// The work of one write to a socket, without its bytes.
+constexpr std::uint64_t work_of_send = 60;
+constexpr std::uint64_t work_of_tls_send = 100;
 
 const char* reason_to_close(delivery_batch::limit exceeded) {
   if (exceeded == delivery_batch::limit::watches)
@@ -82,6 +90,7 @@ void reply_writer::deliver_to_zookeeper_clients(const std::string& bytes, const 
     connections_.schedule_flush(*conn);
     if (!frame.empty()) count_sent(*conn);
     if (item.is_reply) tracker_.on_reply(*conn, frame, body, now_us);
+    if (item.is_reply) conn->has_unflushed_reply = true;
     if (item.paced) conn->is_paced = true;
     if (item.close) close(*conn, item.exceeded);
   }
@@ -109,6 +118,7 @@ void reply_writer::deliver_to_actor_clients(const std::string& bytes, const item
       count_sent(*conn);
     }
     if (item.is_reply) tracker_.on_reply(*conn, frame, body, now_us);
+    if (item.is_reply) conn->has_unflushed_reply = true;
     if (item.paced) conn->is_paced = true;
     if (!item.close) continue;
     write_collected_frames(*conn);
@@ -138,14 +148,44 @@ void reply_writer::flush_scheduled() {
     auto* conn = connections_.find(id);
     if (!conn) continue;
     conn->dirty = false;
-    flush(*conn);
+    flush_or_postpone(*conn);
   }
   flushing_.clear();
+  flush_postponed();
+  flush_work_in_turn_ = 0;
+}
+
+/// A client waits for its reply, so a reply should not queue behind the events of thousands of other connections.
+void reply_writer::flush_or_postpone(connection& conn) {
+  if (flush_work_in_turn_ < (conn.has_unflushed_reply ? 2 * flush_budget : flush_budget)) {
+    const auto work_before = work_done();
+    flush(conn);
+    flush_work_in_turn_ += work_done() - work_before;
+    return;
+  }
+  if (!std::exchange(conn.is_flush_postponed, true)) postponed_.push_back(conn.id);
+  // Output beyond the connection's reserve must count in the memory pool while it waits.
+  if (conn.unsent() > flow_.pool().sizes.reserve_bytes) flow_.on_flushed(conn, port_.loop.now_ms());
+}
+
+void reply_writer::flush_postponed() {
+  work_budget budget;
+  budget.begin_step(flush_budget);
+  while (!postponed_.empty() && !budget.is_spent()) {
+    auto* conn = connections_.find(postponed_.front());
+    postponed_.pop_front();
+    if (!conn) continue;
+    conn->is_flush_postponed = false;
+    flush(*conn);
+  }
 }
 
 void reply_writer::flush(connection& conn) {
+  count_work(1);
+  conn.has_unflushed_reply = false;
   conn.shrink_send_buffer();
   while (conn.unsent() != 0) {
+    count_work(conn.secured ? work_of_tls_send : work_of_send);
     const auto sent = conn.send_some();
     if (sent < 0) {
       if (errno == EINTR) continue;
@@ -154,6 +194,7 @@ void reply_writer::flush(connection& conn) {
       return connections_.drop(conn);
     }
     port_.counters.bytes_sent = port_.counters.bytes_sent + static_cast<std::uint64_t>(sent);
+    count_work(work_of_bytes(static_cast<std::size_t>(sent)));
   }
   if (conn.state == phase::open && flow_.exceeds_event_limit(conn)) {
     ++port_.stats.connections_stalled;

@@ -2,9 +2,12 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <map>
+#include <vector>
 
 #include "actors/gateway/turn_scheduler.hpp"
+#include "base/work.hpp"
 #include "tests/actors/gateway/gateway_fixture.hpp"
 #include "tests/actors/gateway/turned_fixture.hpp"
 
@@ -79,6 +82,47 @@ TEST_CASE("turns are short only while an interactive client is active beside a f
   std::string replies;
   read_available(flooder.get(), replies);
   CHECK(largest_turn() <= 2 * turn_scheduler::turn_budget / turn_scheduler::request_cost);
+}
+
+TEST_CASE(
+    "an event for very many connections leaves in several turns, a reply does not wait for it, and no order changes") {
+  constexpr std::size_t watcher_count = 300;
+  gateway::options options;
+  options.max_connections_per_address = 0;
+  shared_gateway f(options);
+  std::vector<unique_fd> watchers;
+  watchers.reserve(watcher_count);
+  for (std::size_t i = 0; i < watcher_count; ++i) watchers.push_back(f.open());
+  // The event is large, so that a few hundred connections are too many for one turn.
+  const auto event = frame(std::string(15'000, 'e'));
+  delivery_batch events{event, {}};
+  for (const auto id : f.log.ids)
+    events.items.push_back({.conn = id, .size = static_cast<std::uint32_t>(event.size())});
+  const auto bystander = f.open();
+  std::vector<std::string> received(watcher_count);
+  const auto count_notified = [&] {
+    for (std::size_t i = 0; i < watcher_count; ++i) read_available(watchers[i].get(), received[i]);
+    return watcher_count - static_cast<std::size_t>(std::ranges::count(received, std::string()));
+  };
+
+  caf::anon_send(f.gate, box(std::move(events)));
+  shared_gateway::write(bystander, frame("other"));
+  shared_gateway::write(watchers.back(), frame("own"));
+  const auto work_before = work_done();
+  f.loop.turn();
+  const auto work = work_done() - work_before;
+  const auto notified = count_notified();
+  CHECK(notified > 100);
+  CHECK(notified < 250);
+  CHECK(work > notified * (work_of_bytes(event.size()) + 10));
+  std::string reply;
+  read_available(bystander.get(), reply);
+  CHECK(reply == frame("other"));
+  CHECK(received.back() == event + frame("own"));
+
+  f.settle();
+  CHECK(count_notified() == watcher_count);
+  CHECK(static_cast<std::size_t>(std::ranges::count(received, event)) == watcher_count - 1);
 }
 
 TEST_CASE("queued connections get equal cost, whatever the size of their replies") {

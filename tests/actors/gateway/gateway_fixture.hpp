@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "actors/gateway/gateway.hpp"
 #include "schema/jute.hpp"
@@ -76,6 +77,7 @@ struct commit_log {
   std::condition_variable changed;
   std::size_t batches = 0, frames = 0, opened = 0, closed = 0, alive = 0, drained = 0;
   std::string last_address;
+  std::vector<conn_id> ids;       ///< of all connections that were opened
   std::atomic<bool> hold{false};  ///< do not answer
   template <class F>
   void wait(F f) {
@@ -108,6 +110,7 @@ struct echo_commit {
     ++log_->batches;
     for (auto& i : b.items) {
       if (i.what == request_batch::kind::opened) ++log_->opened, log_->last_address = b.view(i);
+      if (i.what == request_batch::kind::opened) log_->ids.push_back(i.conn);
       if (i.what == request_batch::kind::closed) ++log_->closed;
       if (i.what == request_batch::kind::alive) ++log_->alive;
       if (i.what != request_batch::kind::frame) continue;
