@@ -162,11 +162,14 @@ void intercept_exit(const char* cause) {
   if (::getpid() == node_process_id) trace_and_blame(cause, nullptr);
 }
 
-void run_trapped(const std::string& request_type, const std::function<void()>& handler) {
-  auto& stack = trap_this_thread().stack_for_handlers();
+void run_on_handler_stack(const std::function<void()>& work) { trap_this_thread().stack_for_handlers().run(work); }
+
+blame_scope::blame_scope(const std::string& request_type) {
   type_of_thread[request_type.copy(type_of_thread.data(), type_of_thread.size() - 1)] = '\0';
   running_type = type_of_thread.data();
-  stack.run(handler);
+}
+
+blame_scope::~blame_scope() {
   running_type = nullptr;
   type_of_thread.front() = '\0';
 }

@@ -17,7 +17,16 @@ void trap_threads_of(caf::actor_system_config&);
 /// Treats an attempt of a plug-in to end the process as its crash. Returns if the process may end.
 void intercept_exit(const char* cause);
 
-/// Runs a handler, which must not throw, on a guarded stack. A crash meanwhile is blamed on `request_type`.
-void run_trapped(const std::string& request_type, const std::function<void()>& handler);
+/// Runs `work`, which must not throw, on the calling thread's guarded stack for handlers.
+void run_on_handler_stack(const std::function<void()>& work);
+
+/// While it lives, the calling thread runs a handler, and a crash is blamed on `request_type`.
+class blame_scope {
+ public:
+  explicit blame_scope(const std::string& request_type);
+  ~blame_scope();
+  blame_scope(const blame_scope&) = delete;
+  blame_scope& operator=(const blame_scope&) = delete;
+};
 
 }  // namespace troupe::actors

@@ -10,9 +10,11 @@
 
 namespace troupe::actors {
 
-handler_clock::handler_clock() : thread_(::gettid()) {
-  ::pthread_getcpuclockid(::pthread_self(), &cpu_clock_);
+handler_clock::handler_clock() : thread_(::gettid()) { ::pthread_getcpuclockid(::pthread_self(), &cpu_clock_); }
+
+void handler_clock::restart() {
   last_cpu_time_ = cpu_time();
+  used_ = {};
 }
 
 std::chrono::nanoseconds handler_clock::sample(std::chrono::nanoseconds interval) {

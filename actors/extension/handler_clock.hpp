@@ -10,9 +10,11 @@ namespace troupe::actors {
 
 class handler_clock {
  public:
-  /// Starts to measure the calling thread.
+  /// For the calling thread.
   handler_clock();
 
+  /// Another thread calls this when it first sees a handler run.
+  void restart();
   /// Another thread calls this after each wait. `interval` is the wait that it asked for, because the real one includes pauses.
   std::chrono::nanoseconds sample(std::chrono::nanoseconds interval);
   bool is_asleep() const;

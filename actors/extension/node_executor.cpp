@@ -4,6 +4,8 @@
 #include <time.h>
 
 #include <chrono>
+#include <stdexcept>
+#include <utility>
 
 #include "actors/extension/quarantine.hpp"
 
@@ -41,17 +43,33 @@ node_executor::node_executor(caf::actor_system& system, const extension::registr
 
 extension::outcome node_executor::run(const extension::registered& type, std::string_view request,
                                       extension::request_context& context) {
-  const auto begin = monotonic_us();
-  auto& how = type.ours ? static_cast<extension::executor&>(in_place_) : guarded_;
-  auto out = how.run(type, request, context);
-  const auto end = monotonic_us(), us = end - begin;
-  auto& s = *stats_.at(type.position);
-  ++s.calls;
-  if (out.error != zk::err::ok) ++s.failures;
-  if (out.error == zk::err::request_timeout) ++s.timeouts;
-  s.total_us += us, s.max_us.raise(us);
-  if (out.error == zk::err::system_error) log_failure(type, out, context, end);
+  if (!type.ours) throw std::logic_error("the request type " + type.about.name + " was called outside a batch");
+  const auto began_us = monotonic_us();
+  auto out = in_place_.run(type, request, context);
+  count({type, request, context}, out, began_us);
   return out;
+}
+
+void node_executor::run_batch(const extension::call& first, const extension::continuation& proceed) {
+  const auto* current = &first;
+  auto began_us = monotonic_us();
+  guarded_.run_batch(first, [&](extension::outcome out) {
+    count(*current, out, began_us);
+    current = proceed(std::move(out));
+    began_us = monotonic_us();
+    return current;
+  });
+}
+
+void node_executor::count(const extension::call& call, const extension::outcome& out, std::uint64_t began_us) {
+  const auto now_us = monotonic_us();
+  auto& stats = *stats_.at(call.type.position);
+  ++stats.calls;
+  if (out.error != zk::err::ok) ++stats.failures;
+  if (out.error == zk::err::request_timeout) ++stats.timeouts;
+  stats.total_us += now_us - began_us;
+  stats.max_us.raise(now_us - began_us);
+  if (out.error == zk::err::system_error) log_failure(call.type, out, call.context, now_us);
 }
 
 /// ZooKeeper's clients are told a code alone: what went wrong in a handler, only this log says. A refusal that the handler means is

@@ -7,11 +7,13 @@
 
 namespace troupe::actors {
 
-class node_executor final : public extension::executor {
+class node_executor final : public extension::batch_executor {
  public:
   /// Gives `stats` an entry for each name. Both arguments must outlive it.
   node_executor(caf::actor_system&, const extension::registry&, node_stats&);
+  /// Only for the built-in types.
   extension::outcome run(const extension::registered&, std::string_view request, extension::request_context&) override;
+  void run_batch(const extension::call& first, const extension::continuation&) override;
   /// Lines about failures of one type come at most once in this time.
   static constexpr std::uint64_t quiet_us = 1'000'000;
   std::size_t stuck() const { return guarded_.stuck(); }
@@ -19,6 +21,7 @@ class node_executor final : public extension::executor {
  private:
   extension::in_place_executor in_place_;
   guarded_executor guarded_;
+  void count(const extension::call&, const extension::outcome&, std::uint64_t began_us);
   void log_failure(const extension::registered&, const extension::outcome&, const extension::request_context&,
                    std::uint64_t now_us);
 

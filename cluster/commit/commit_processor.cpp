@@ -130,7 +130,8 @@ bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.i
 
 bool commit_processor::wants_turn() const {
   return is_budget_spent() || impl_->connections.any_scheduled() || impl_->barrier.is_round_due() ||
-         impl_->tenants.is_round_due() || impl_->memory.is_turn_due() || impl_->completer.is_outcome_due();
+         impl_->tenants.is_round_due() || impl_->memory.is_turn_due() || impl_->completer.is_outcome_due() ||
+         impl_->writes.has_new_calls();
 }
 
 void commit_processor::resume(std::int64_t now_ms, effects& fx) {
@@ -192,6 +193,8 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
         break;
     }
   }
+  if (parts.router.has_new_calls()) parts.router.resume_scheduled(fx);
+  if (parts.writes.has_new_calls()) parts.writes.drain_backlog(fx);
   parts.barrier.start_round_if_due(fx);
 }
 
@@ -210,6 +213,7 @@ void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_re
     else
       parts.writes.on_forwarded(from, request, fx);
   }
+  if (parts.writes.has_new_calls()) parts.writes.drain_backlog(fx);
 }
 
 void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects& fx) {

@@ -119,10 +119,7 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
   if (request.op == way_back_op) return change_hold(request, now_ms, out);
   // Writes wait at their own node. This one was in flight when the hold began, or opens a session. The error closes its connection.
   if (is_held_ && !passes_hold(request)) return answer(request, err::session_moved, out);
-  if (request.op == zk::op::call || calls(request.op, request.body)) {
-    call(request, now_ms, out);
-    return delete_lock_twins(now_ms, out);
-  }
+  if (request.op == zk::op::call || calls(request.op, request.body)) return call(request, now_ms, out);
   switch (about(request.op).by) {
     case service::change:
       single(request, now_ms, out);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,7 +23,7 @@
 #include "cluster/commit/refused_pipelines.hpp"
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/transaction_builder.hpp"
-#include "cluster/extension/executor.hpp"
+#include "cluster/extension/call_batch.hpp"
 #include "cluster/members/members_file.hpp"
 
 namespace troupe::commit {
@@ -104,7 +105,14 @@ class preparation {
 
   /// False: what comes is to wait, in its order, until something is applied or the next step begins.
   bool has_room() const { return may_add_pending() && !budget.is_spent(); }
+  /// For a call of a plug-in, it returns before the handler has run. Then `complete_call` must come next, and the request must
+  /// live until then.
   void prepare(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
+  bool calls_plugin(const request_view&) const;
+  /// Null unless a call awaits its handler.
+  const extension::call* awaited_call() const;
+  void complete_call(extension::outcome, std::vector<prepared>& out);
+  const extension::request_types* types() const { return types_.get(); }
   /// The deadlines of these sessions have passed. They wait for `expire_overdue`, or until this leadership ends.
   void add_overdue(std::span<const session_id> sessions) {
     overdue_.insert(overdue_.end(), sessions.begin(), sessions.end());
@@ -203,7 +211,9 @@ class preparation {
   void drop(std::string path, zk::op why);
   void multi(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void single(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
+  struct open_call;
   void call(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
+  void propose_call(const request_view&, extension::outcome, std::int64_t now_ms, std::vector<prepared>& out);
   /// After a request that may have deleted entries of troupe.lock (cluster/extension/types/lock_twin.hpp).
   void delete_lock_twins(std::int64_t now_ms, std::vector<prepared>& out);
   /// Commits what was prepared, or refuses it if it is too large.
@@ -238,6 +248,7 @@ class preparation {
   std::uint64_t before_next_expiries_ = 0;  ///< transactions that are to be applied until that round is over
   overlay pending_;
   transaction_builder txn_;
+  std::shared_ptr<open_call> open_call_;  ///< Null between two requests.
   operation operation_;
   std::vector<operation> operations_;
   /// The node that each session's client is connected to; as long as a session's is unknown (after a change of leader),

@@ -21,6 +21,34 @@ bool is_delete_or_ephemeral_create(const change_draft& change) {
 
 }  // namespace
 
+struct preparation::open_call {
+  open_call(preparation& leader, const request_view& view, call_request decoded, const extension::registered& type,
+            std::int64_t time_ms)
+      : request(view),
+        asked(std::move(decoded)),
+        now_ms(time_ms),
+        context({view.session, view.creds}, time_ms, type.about, leader.max_transaction_bytes(), leader.pending_,
+                leader.txn_),
+        below_chroot(context, asked.chroot),
+        handler{type, asked.request, below_chroot} {
+    context.set_default_acl(std::move(asked.acl));
+  }
+
+  request_view request;
+  call_request asked;
+  std::int64_t now_ms;
+  changing_context context;
+  extension::chroot_context below_chroot;
+  extension::call handler;
+};
+
+bool preparation::calls_plugin(const request_view& request) const {
+  if (!types_ || (request.op != zk::op::call && !calls(request.op, request.body))) return false;
+  const auto asked = decode_call(request.op, request.body);
+  const auto* type = types_->known.find(asked.name, asked.version, asked.form);
+  return type != nullptr && !type->ours;
+}
+
 void preparation::call(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
   auto asked = decode_call(request.op, request.body);
   if (asked.error != err::ok) return answer(request, asked.error, out, std::move(asked.why));
@@ -31,11 +59,21 @@ void preparation::call(const request_view& request, std::int64_t now_ms, std::ve
     return answer(request, err::unimplemented, out, std::move(why));
   }
   pending_.begin();
-  changing_context context({request.session, request.creds}, now_ms, type->about, max_transaction_bytes(), pending_,
-                           txn_);
-  context.set_default_acl(std::move(asked.acl));
-  extension::chroot_context below_chroot(context, asked.chroot);
-  auto done = types_->how->run(*type, asked.request, below_chroot);
+  open_call_ = std::make_shared<open_call>(*this, request, std::move(asked), *type, now_ms);
+  const auto& handler = open_call_->handler;
+  if (type->ours) complete_call(types_->how->run(handler.type, handler.request, handler.context), out);
+}
+
+const extension::call* preparation::awaited_call() const { return open_call_ ? &open_call_->handler : nullptr; }
+
+void preparation::complete_call(extension::outcome done, std::vector<prepared>& out) {
+  const auto ended = std::move(open_call_);
+  propose_call(ended->request, std::move(done), ended->now_ms, out);
+  delete_lock_twins(ended->now_ms, out);
+}
+
+void preparation::propose_call(const request_view& request, extension::outcome done, std::int64_t now_ms,
+                               std::vector<prepared>& out) {
   const bool is_small = request.body.size() <= ephemeral_reserve::max_request_bytes;
   auto need = room_need::ordinary;
   if (std::ranges::all_of(txn_.changes, is_delete))

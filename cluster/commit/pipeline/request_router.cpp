@@ -104,6 +104,7 @@ bool request_router::hold_read(connection& client, std::string_view frame, frame
   // The reply to the earlier request schedules the connection.
   if (would_overtake_read(client, frame) || would_overtake_refused_write(client, frame)) return true;
   if (would_overtake_write(client, frame) || would_exceed_step(client, frame, budget_)) return true;
+  if (!client.queue.empty() && to_.reads.calls_plugin(client, frame)) return true;
   // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
   const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
   if (!may_await_proposal && !to_.barrier.applies_to(client)) return false;
@@ -128,7 +129,10 @@ void request_router::on_frame(connection& client, std::string_view frame, effect
   const bool overtakes = !client.deferred_frames.empty();
   if (client.phase == connection::state::closing) return;
   if (client.phase == connection::state::fresh && to_.returning.take_order(client, frame, fx)) return;
-  if (!overtakes && !budget_.is_spent() && !is_blocked(client) && !hold_write(client, frame, fx) &&
+  const bool calls_plugin =
+      !overtakes && client.phase == connection::state::open && to_.reads.calls_plugin(client, frame);
+  has_new_calls_ = has_new_calls_ || calls_plugin;
+  if (!overtakes && !calls_plugin && !budget_.is_spent() && !is_blocked(client) && !hold_write(client, frame, fx) &&
       !hold_read(client, frame, arrival_now()) && !to_.memory.hold(client, frame, fx)) {
     const auto verdict = to_.tenants.admit(client, frame, fx);
     if (verdict == throttle::verdict::pass) return route(client, frame, fx);
@@ -240,27 +244,42 @@ bool request_router::may_route_first(connection& client, effects& fx) {
 }
 
 void request_router::route_first(connection& client, effects& fx) {
+  const auto only_step = [&] {
+    route_deferred(client, fx);
+    return false;
+  };
+  to_.reads.run_with_calls(only_step, fx);
+}
+
+void request_router::route_deferred(connection& client, effects& fx) {
   const auto frame = std::move(client.deferred_frames.front().bytes);
   client.deferred_frames.pop_front();
   client.deferred_bytes -= frame.size();
   route(client, frame, fx);
 }
 
-void request_router::resume(connection& client, effects& fx) {
-  const auto id = client.id;
-  if (client.is_throttled) return to_.tenants.on_resumed(id);
-  const auto work_before = work_done();
-  // Each frame may close the connection.
-  for (auto* open = &client; open && !open->deferred_frames.empty() && !is_blocked(*open);
-       open = connections_.find(id)) {
-    const bool had_its_turn = work_done() - work_before > budget_.units() / turns_per_step;
-    if (had_its_turn || budget_.is_spent()) return connections_.schedule(*open);
-    auto& next = open->deferred_frames.front();
-    if (hold_write(*open, next.bytes, fx)) return;
-    if (hold_read(*open, next.bytes, next.arrival) || to_.memory.hold(*open, next.bytes, fx)) return;
-    if (to_.tenants.admit(*open, next.bytes, fx) != throttle::verdict::pass) return;
-    route_first(*open, fx);
+bool request_router::route_next(conn_id id, std::uint64_t work_before, effects& fx) {
+  auto* client = connections_.find(id);  // Each frame may close the connection.
+  if (!client) return false;
+  if (client->is_throttled) {
+    to_.tenants.on_resumed(id);
+    return false;
   }
+  if (client->deferred_frames.empty() || is_blocked(*client)) return false;
+  const bool had_its_turn = work_done() - work_before > budget_.units() / turns_per_step;
+  if (had_its_turn || budget_.is_spent()) {
+    connections_.schedule(*client);
+    return false;
+  }
+  if (!may_route_first(*client, fx)) return false;
+  if (to_.tenants.admit(*client, client->deferred_frames.front().bytes, fx) != throttle::verdict::pass) return false;
+  route_deferred(*client, fx);
+  return true;
+}
+
+void request_router::resume(connection& client, effects& fx) {
+  to_.reads.run_with_calls([&, id = client.id, work_before = work_done()] { return route_next(id, work_before, fx); },
+                           fx);
 }
 
 void request_router::resume_waiting_for_memory(effects& fx) {
@@ -270,8 +289,18 @@ void request_router::resume_waiting_for_memory(effects& fx) {
 
 void request_router::resume_scheduled(effects& fx) {
   resume_waiting_for_memory(fx);
-  while (connections_.any_scheduled() && !budget_.is_spent())
-    if (auto* client = connections_.take_scheduled()) resume(*client, fx);
+  has_new_calls_ = false;
+  conn_id current = 0;
+  std::uint64_t work_before = 0;
+  const auto step = [&] {
+    if (current != 0 && route_next(current, work_before, fx)) return true;
+    if (!connections_.any_scheduled() || budget_.is_spent()) return false;
+    const auto* next = connections_.take_scheduled();
+    current = next ? next->id : 0;
+    work_before = work_done();
+    return true;
+  };
+  to_.reads.run_with_calls(step, fx);
   if (to_.tenants.is_round_due()) to_.tenants.run_round(*this, fx);
 }
 

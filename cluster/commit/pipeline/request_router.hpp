@@ -6,6 +6,7 @@
 /// be answered in the step that applies the write, because they must not see the next one. Pings overtake.
 /// A read that needs a fresher tree or memory is deferred too, so that no later write of its connection can be applied before it.
 /// A frame that waits for none of these may still wait for a tenant's rate (tenants/throttle.hpp).
+/// A read-only call of a plug-in is always deferred, so that the calls of all connections run as one batch.
 
 #include <cstdint>
 #include <string_view>
@@ -29,7 +30,7 @@ class request_router {
   struct handlers {
     session_opener& opener;
     authenticator& authentication;
-    const read_service& reads;
+    read_service& reads;
     reply_sequencer& replies;
     write_submitter& writes;
     actor_questions& questions;
@@ -55,6 +56,8 @@ class request_router {
   void resume(connection&, effects&);
   /// Resumes the scheduled connections in turn, until the budget is spent.
   void resume_scheduled(effects&);
+  /// Whether a call was deferred since the last `resume_scheduled`.
+  bool has_new_calls() const { return has_new_calls_; }
   void resume_waiting_for_memory(effects&);
   /// Whether the first deferred frame waits for nothing but a turn or a rate. Holds a read that needs a fresher tree.
   bool may_route_first(connection&, effects&);
@@ -65,7 +68,8 @@ class request_router {
   bool is_blocked(const connection&) const;
   frame_arrival arrival_now() const { return {to_.barrier.next_round(), to_.proposals.last_proposed()}; }
   /// Holds the connection and returns true if the frame is a read or a ConnectRequest that has to wait for a fresher tree.
-  /// Also returns true for a write that has to wait for a read behind an `ask`, and for one read too many behind a write.
+  /// Also returns true for a write that has to wait for a read behind an `ask`, for one read too many behind a write, and for
+  /// a read-only call of a plug-in behind any request in flight.
   bool hold_read(connection&, std::string_view frame, frame_arrival);
   /// The same for a write during the hold of `troupe migrate back`.
   bool hold_write(connection& client, std::string_view frame, effects& fx) {
@@ -74,6 +78,9 @@ class request_router {
   bool hold_connect_request(connection&, std::string_view frame);
   bool is_linearizable_read(const connection&, zk::op, std::string_view body) const;
   void refuse_linearizable_read(connection&, std::int32_t xid, effects&);
+  /// Routes the next deferred frame of a connection whose turn began at `work_before`. False if that turn is over.
+  bool route_next(conn_id, std::uint64_t work_before, effects&);
+  void route_deferred(connection&, effects&);
   void route(connection&, std::string_view frame, effects&);
   void defer(connection&, std::string_view frame, effects&);
   void on_request(connection&, std::int32_t xid, zk::op, std::string_view body, effects&);
@@ -88,6 +95,7 @@ class request_router {
   const audit_recorder& audit_;
   const work_budget& budget_;
   handlers to_;
+  bool has_new_calls_ = false;
 };
 
 }  // namespace troupe::commit

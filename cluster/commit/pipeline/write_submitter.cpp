@@ -57,9 +57,11 @@ void write_submitter::send_to_leader(const request_view& request, std::int32_t x
 
 void write_submitter::prepare(const request_view& request, const credentials_pointer& creds, effects& fx) {
   const auto before = load();
-  const bool has_room = preparation_.has_room();
-  if (has_room && backlog_.is_quiet(before)) return prepare_now(request, fx);
-  if (has_room && backlog_.try_pass(request, before)) {
+  const bool calls_plugin = preparation_.calls_plugin(request);
+  has_new_calls_ = has_new_calls_ || calls_plugin;
+  const bool may_pass = !calls_plugin && preparation_.has_room();
+  if (may_pass && backlog_.is_quiet(before)) return prepare_now(request, fx);
+  if (may_pass && backlog_.try_pass(request, before)) {
     prepare_now(request, fx);
     return backlog_.on_prepared(before, load());
   }
@@ -70,6 +72,10 @@ void write_submitter::prepare(const request_view& request, const credentials_poi
 
 void write_submitter::prepare_now(const request_view& request, effects& fx) {
   preparation_.prepare(request, clock_.wall_ms(), fx.proposals);
+  collect_refusals(fx);
+}
+
+void write_submitter::collect_refusals(effects& fx) {
   fx.level_missing = std::max(fx.level_missing, preparation_.take_level_missing());
   fx.memory_refusals += preparation_.take_memory_refusals();
   if (auto reason = preparation_.take_refusal(); !reason.empty()) fx.log.push_back(std::move(reason));
@@ -77,13 +83,25 @@ void write_submitter::prepare_now(const request_view& request, effects& fx) {
 
 void write_submitter::drain_backlog(effects& fx) {
   backlog_.on_applied(load());
-  while (!backlog_.empty() && preparation_.has_room()) {
-    const auto before = load();
-    const auto next = backlog_.pop(before);
-    if (!next) return;
-    prepare_now(view_of(next->origin, next->request), fx);
+  has_new_calls_ = false;
+  std::optional<write_scheduler::queued_write> write;
+  pipeline_load before;
+  const auto until_call = [&] {
+    while (!backlog_.empty() && preparation_.has_room()) {
+      before = load();
+      write = backlog_.pop(before);
+      if (!write) break;
+      prepare_now(view_of(write->origin, write->request), fx);
+      if (preparation_.awaited_call()) break;
+      backlog_.on_prepared(before, load());
+    }
+    return preparation_.awaited_call();
+  };
+  extension::run_with_calls(preparation_.types(), until_call, [&](extension::outcome result) {
+    preparation_.complete_call(std::move(result), fx.proposals);
+    collect_refusals(fx);
     backlog_.on_prepared(before, load());
-  }
+  });
 }
 
 void write_submitter::restart(const tree::database& db, effects& fx) {

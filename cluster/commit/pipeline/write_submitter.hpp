@@ -1,6 +1,7 @@
 #pragma once
 /// Brings writes to the leader's preparation: by forwarding on a follower, directly on the leader. On the leader, writes
-/// wait in the write scheduler while too many transactions are pending.
+/// wait in the write scheduler while too many transactions are pending. Calls of plug-ins always pass through it, so that
+/// those of one event run as one batch.
 
 #include <cstdint>
 #include <string_view>
@@ -39,6 +40,8 @@ class write_submitter {
   }
   /// Prepares the writes of the backlog for which there is room by now.
   void drain_backlog(effects&);
+  /// Whether a call has joined the backlog since the last `drain_backlog`.
+  bool has_new_calls() const { return has_new_calls_; }
   void on_tick() { backlog_.on_tick(clock_.uptime_ms(), load()); }
   std::size_t queued() const { return backlog_.size(); }
   /// Leading: the number of transactions that are proposed, but not yet applied.
@@ -51,6 +54,7 @@ class write_submitter {
   void send_to_leader(const request_view&, std::int32_t xid, const credentials_pointer&, effects&);
   void prepare(const request_view&, const credentials_pointer&, effects&);
   void prepare_now(const request_view&, effects&);
+  void collect_refusals(effects&);
   pipeline_load load() const {
     const auto& pending = preparation_.pending();
     return {pending.pending_bytes(), pending.pending(), pending.applied_count(), clock_.step_us()};
@@ -63,6 +67,7 @@ class write_submitter {
   pending_requests& pending_;
   preparation& preparation_;
   write_scheduler backlog_;
+  bool has_new_calls_ = false;
 };
 
 }  // namespace troupe::commit

@@ -29,6 +29,39 @@ std::optional<call_request> call_in(const connection& client, zk::op op, std::st
 
 }  // namespace
 
+struct read_service::open_call {
+  open_call(read_service& reads, conn_id from, session_id session, credentials_pointer identities, std::int32_t number,
+            zk::op opcode, std::string_view bytes)
+      : conn(from),
+        creds(std::move(identities)),
+        xid(number),
+        op(opcode),
+        body(bytes),
+        asked(decode_call(op, body)),
+        type(*reads.types_->known.find(asked.name, asked.version, asked.form)),
+        context({session, *creds}, reads.clock_.wall_ms(), type.about, reads.replica_.db(),
+                reads.replica_.child_names()) {}
+
+  extension::outcome run_in_place(extension::executor& how) { return how.run(type, asked.request, below_chroot); }
+
+  void write_reply(zxid_t zxid, const extension::outcome& result, stream_batch& stream) const {
+    const call_reply_form form{op, std::string(asked.path), extension::is_text(asked.request)};
+    append_reply(stream, conn, false,
+                 [&](jute::writer& out) { write_call_outcome(out, xid, zxid, form, result.error, result.text); });
+  }
+
+  conn_id conn;
+  credentials_pointer creds;
+  std::int32_t xid;
+  zk::op op;
+  std::string body;
+  call_request asked;
+  const extension::registered& type;
+  reading_context context;
+  extension::chroot_context below_chroot{context, asked.chroot};
+  extension::call handler{type, asked.request, below_chroot};
+};
+
 void read_service::fit_to_free_memory(std::size_t free_bytes) {
   reply_limit_bytes_ = flow::max_reply_bytes(free_bytes);
   subscriptions_.limit_states(reply_limit_bytes_);
@@ -39,10 +72,14 @@ bool read_service::is_read_only(const call_request& call) const {
   return type && type->about.read_only;
 }
 
-bool read_service::may_run_only_once(const connection& client, zk::op op, std::string_view body) const {
-  if (op == zk::op::subscribe) return true;
+bool read_service::calls_plugin(const connection& client, zk::op op, std::string_view body) const {
   const auto call = call_in(client, op, body);
-  return call && is_read_only(*call) && !types_->known.find(call->name, call->version, call->form)->ours;
+  const auto* type = call && types_ ? types_->known.find(call->name, call->version, call->form) : nullptr;
+  return type && type->about.read_only && !type->ours;
+}
+
+bool read_service::may_run_only_once(const connection& client, zk::op op, std::string_view body) const {
+  return op == zk::op::subscribe || calls_plugin(client, op, body);
 }
 
 bool read_service::has_open_ended_reply(const connection& client, zk::op op, std::string_view body) const {
@@ -61,7 +98,9 @@ std::optional<std::size_t> read_service::answer_on_trial(const connection& clien
   if (may_run_only_once(client, op, body)) return std::nullopt;
   stream_batch trial;
   if (about(op).by != service::read) {
-    answer_call(client, *client.creds, 0, op == zk::op::create_container ? zk::op::create2 : op, body, trial);
+    open_call call(*this, client.id, client.session, client.creds, 0,
+                   op == zk::op::create_container ? zk::op::create2 : op, body);
+    call.write_reply(replica_.zxid(), call.run_in_place(*types_->how), trial);
     return trial.bytes.size();
   }
   std::vector<std::string> refusals;
@@ -163,63 +202,61 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
     connections_.close_for("too many large replies wait behind one write; send fewer reads at once", client, fx);
     return false;
   }
-  const auto reply_begin = fx.stream.bytes.size();
-  flow::body_ref shared;
   if (is_call(client, op, body)) {
-    answer_call(client, *creds, xid, op, body, fx.stream);
-  } else if (about(op).by == service::read) {
-    if (op == zk::op::add_watch || op == zk::op::set_watches2) connections_.mark_persistent_watcher(client);
-    reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
-    reader.traffic = &replica_.traffic();
-    reader.multi_read_limit_bytes = std::min({max_multi_read_bytes, settings_.max_step_bytes, reply_limit_bytes_});
-    reader.list_limit_bytes = reply_limit_bytes_;
-    reader.warnings = &fx.log;
-    if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.looks_for_keeper = true;
-    if (settings_.clickhouse_keeper) {
-      client.is_clickhouse = client.looks_for_keeper;
-      reader.keeper = &keeper_.at_level(replica_.db().level());
-      reader.is_clickhouse = client.is_clickhouse;
-    }
-    reader.ledger = &ledger_;
-    const auto warnings = fx.log.size();
-    const auto items = fx.stream.items.size();
-    shared = answer_read(replica_.db(), reader, xid, op, body, fx.stream);
-    if (fx.log.size() != warnings) ++fx.memory_refusals;
-    if (op == zk::op::multi_read && !client.takes_limit_errors() &&
-        error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::quota_exceeded) {
-      // ZooKeeper's client drops the connection over a reply that is too large, and only then do applications split the batch.
-      fx.stream.items.resize(items);
-      fx.stream.bytes.resize(reply_begin);
-      fx.log.resize(warnings);
-      connections_.close_for("the reply to its multiRead exceeds " +
-                                 std::to_string(reader.multi_read_limit_bytes >> 20) +
-                                 " MiB, the limit at the present free memory; read fewer znodes at once",
-                             client, fx);
-      return false;
-    }
-  } else {
-    return answer_other(client, xid, op, body, fx);
+    open_call_ = std::make_shared<open_call>(*this, client.id, client.session, creds, xid, op, body);
+    if (open_call_->type.ours) complete_call(open_call_->run_in_place(*types_->how), fx);
+    return true;
   }
+  if (about(op).by != service::read) return answer_other(client, xid, op, body, fx);
+  const auto reply_begin = fx.stream.bytes.size();
+  if (op == zk::op::add_watch || op == zk::op::set_watches2) connections_.mark_persistent_watcher(client);
+  reader_of_znodes reader{client.id, *creds, client.session, replica_.configured_members()};
+  reader.traffic = &replica_.traffic();
+  reader.multi_read_limit_bytes = std::min({max_multi_read_bytes, settings_.max_step_bytes, reply_limit_bytes_});
+  reader.list_limit_bytes = reply_limit_bytes_;
+  reader.warnings = &fx.log;
+  if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.looks_for_keeper = true;
+  if (settings_.clickhouse_keeper) {
+    client.is_clickhouse = client.looks_for_keeper;
+    reader.keeper = &keeper_.at_level(replica_.db().level());
+    reader.is_clickhouse = client.is_clickhouse;
+  }
+  reader.ledger = &ledger_;
+  const auto warnings = fx.log.size();
+  const auto items = fx.stream.items.size();
+  auto shared = answer_read(replica_.db(), reader, xid, op, body, fx.stream);
+  if (fx.log.size() != warnings) ++fx.memory_refusals;
+  if (op == zk::op::multi_read && !client.takes_limit_errors() &&
+      error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::quota_exceeded) {
+    // ZooKeeper's client drops the connection over a reply that is too large, and only then do applications split the batch.
+    fx.stream.items.resize(items);
+    fx.stream.bytes.resize(reply_begin);
+    fx.log.resize(warnings);
+    connections_.close_for("the reply to its multiRead exceeds " + std::to_string(reader.multi_read_limit_bytes >> 20) +
+                               " MiB, the limit at the present free memory; read fewer znodes at once",
+                           client, fx);
+    return false;
+  }
+  on_answered(client, creds, op, body, reply_begin, std::move(shared), fx);
+  return true;
+}
+
+void read_service::on_answered(connection& client, const credentials_pointer& creds, zk::op op, std::string_view body,
+                               std::size_t reply_begin, flow::body_ref shared, effects& fx) {
   const auto bytes = finish_reply(client, reply_begin, std::move(shared), fx.stream);
   meters_.on_read_reply(client, op, body, bytes);
   if (audit_.enabled() && error_in_reply(std::string_view(fx.stream.bytes).substr(reply_begin)) == zk::err::no_auth)
     audit_.record_refusal(client, creds, op, body, zk::err::no_auth, fx);
   count_work(1 + work_of_bytes(bytes));
-  return true;
 }
 
-void read_service::answer_call(const connection& client, const tree::credentials& creds, std::int32_t xid, zk::op op,
-                               std::string_view body, stream_batch& stream) {
-  const auto call = decode_call(op, body);
-  const auto* type = types_->known.find(call.name, call.version, call.form);
-  reading_context context({client.session, creds}, clock_.wall_ms(), type->about, replica_.db(),
-                          replica_.child_names());
-  extension::chroot_context below_chroot(context, call.chroot);
-  const auto result = types_->how->run(*type, call.request, below_chroot);
-  const call_reply_form form{op, std::string(call.path), extension::is_text(call.request)};
-  append_reply(stream, client.id, false, [&](jute::writer& out) {
-    write_call_outcome(out, xid, replica_.zxid(), form, result.error, result.text);
-  });
+const extension::call* read_service::awaited_call() const { return open_call_ ? &open_call_->handler : nullptr; }
+
+void read_service::complete_call(const extension::outcome& result, effects& fx) {
+  const auto call = std::move(open_call_);
+  const auto reply_begin = fx.stream.bytes.size();
+  call->write_reply(replica_.zxid(), result, fx.stream);
+  on_answered(*connections_.find(call->conn), call->creds, call->op, call->body, reply_begin, {}, fx);
 }
 
 bool read_service::answer_other(connection& client, std::int32_t xid, zk::op op, std::string_view body, effects& fx) {

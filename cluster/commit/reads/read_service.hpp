@@ -12,6 +12,7 @@
 #include "cluster/commit/clients/connection_table.hpp"
 #include "cluster/commit/clients/session_table.hpp"
 #include "cluster/commit/tenants/tenant_meters.hpp"
+#include "cluster/extension/call_batch.hpp"
 
 namespace troupe::commit {
 
@@ -40,6 +41,15 @@ class read_service {
 
   void fit_to_free_memory(std::size_t free_bytes);
   bool is_read_only(const call_request&) const;
+  /// Whether the frame calls a read-only type of a plug-in.
+  bool calls_plugin(const connection& client, std::string_view frame) const {
+    jute::reader in(frame);
+    in.i32();  // xid
+    const auto op = static_cast<zk::op>(in.i32());
+    const bool may_call =
+        op == zk::op::call || op == zk::op::create || op == zk::op::create2 || op == zk::op::create_container;
+    return may_call && in.ok() && calls_plugin(client, op, in.rest());
+  }
   /// Whether the request is a subscription or a read-only call of a plug-in. The size of these replies cannot be tried out.
   bool may_run_only_once(const connection&, zk::op, std::string_view body) const;
   bool may_have_large_reply(const connection&, zk::op, std::string_view body) const;
@@ -52,17 +62,34 @@ class read_service {
   /// Like `answer`, for such a read.
   bool answer_reserved(connection&, const waiting& read, effects&);
   /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
+  /// A call of a plug-in is only begun here, so it must come from a step of `run_with_calls`.
   bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
+  /// Calls `step()` until it returns false. Each step routes at most one request. The calls of plug-ins among them are one batch.
+  template <class Step>
+  void run_with_calls(Step step, effects& fx) {
+    bool has_more = true;
+    const auto until_call = [&] {
+      while (has_more && !open_call_) has_more = step();
+      return awaited_call();
+    };
+    extension::run_with_calls(types_.get(), until_call, [&](extension::outcome result) { complete_call(result, fx); });
+  }
 
  private:
+  struct open_call;
+
+  bool calls_plugin(const connection&, zk::op, std::string_view body) const;
   /// Whether the request is a read of which only the answer can tell the size.
   bool has_open_ended_reply(const connection&, zk::op, std::string_view body) const;
   std::optional<std::size_t> answer_on_trial(const connection&, zk::op, std::string_view body, std::size_t limit_bytes);
   std::size_t measure_reply(zk::op, std::string_view body) const;
   /// Makes a shared body of the last reply if that is large, and counts the reply. Returns its size.
   std::size_t finish_reply(connection&, std::size_t begin, flow::body_ref, stream_batch&);
-  void answer_call(const connection&, const tree::credentials&, std::int32_t xid, zk::op, std::string_view body,
-                   stream_batch&);
+  /// Accounts for the reply that begins at `reply_begin` of the stream.
+  void on_answered(connection&, const credentials_pointer&, zk::op, std::string_view body, std::size_t reply_begin,
+                   flow::body_ref, effects&);
+  const extension::call* awaited_call() const;
+  void complete_call(const extension::outcome&, effects&);
   bool answer_other(connection&, std::int32_t xid, zk::op, std::string_view body, effects&);
 
   const settings& settings_;
@@ -75,6 +102,7 @@ class read_service {
   const audit_recorder& audit_;
   tenant_meters& meters_;
   flow::reply_ledger& ledger_;
+  std::shared_ptr<open_call> open_call_;  ///< Null between two requests.
   keeper_znodes keeper_;
   std::size_t reply_limit_bytes_ = SIZE_MAX;
 };

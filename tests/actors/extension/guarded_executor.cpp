@@ -6,9 +6,13 @@
 #include <caf/actor_system_config.hpp>
 #include <chrono>
 #include <functional>
+#include <set>
+#include <stdexcept>
 #include <thread>
+#include <vector>
 
 #include "actors/extension/node_executor.hpp"
+#include "base/work.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -59,14 +63,37 @@ struct watched_context final : request_context {
   std::function<void()> in_get;
 };
 
+template <class Executor>
+outcome run_alone(Executor& executor, const extension::call& only) {
+  outcome result;
+  executor.run_batch(only, [&](outcome given) -> const extension::call* {
+    result = std::move(given);
+    return nullptr;
+  });
+  return result;
+}
+
 struct fixture {
   void add(std::string name, std::int64_t time_ms, handler h) {
     known.add(std::make_shared<scripted>(std::move(name), time_ms, std::move(h)));
   }
   outcome run(const std::string& name, std::string_view request = "") {
     if (!executor) executor = std::make_unique<guarded_executor>(system, known);
-    auto out = executor->run(*known.find(name, 0), request, context);
-    return out;
+    return run_alone(*executor, {*known.find(name, 0), request, context});
+  }
+  /// Runs one batch, and calls `between` after each call.
+  std::vector<outcome> run_all(const std::vector<std::string>& names, const std::function<void()>& between) {
+    if (!executor) executor = std::make_unique<guarded_executor>(system, known);
+    std::vector<extension::call> calls;
+    calls.reserve(names.size());
+    for (const auto& name : names) calls.push_back({*known.find(name, 0), "", context});
+    std::vector<outcome> results;
+    executor->run_batch(calls.front(), [&](outcome result) -> const extension::call* {
+      results.push_back(std::move(result));
+      between();
+      return results.size() < calls.size() ? &calls[results.size()] : nullptr;
+    });
+    return results;
   }
   /// As often as it takes until the type serves again.
   outcome run_until_back(const std::string& name) {
@@ -171,6 +198,64 @@ TEST_CASE_FIXTURE(fixture,
   CHECK(context.late == 0);
 }
 
+TEST_CASE_FIXTURE(fixture, "a batch changes its thread only once, and its work counts for the caller") {
+  std::set<std::thread::id> threads;
+  const auto record_thread = [&](std::string_view, request_context&) {
+    threads.insert(std::this_thread::get_id());
+    return std::string();
+  };
+  add("one", long_ms, record_thread);
+  add("other", long_ms, record_thread);
+  count_work(1'000);
+  const auto work_before = work_done();
+  std::vector<std::uint64_t> work_seen;
+  run_all({"one", "other", "one"}, [&] {
+    threads.insert(std::this_thread::get_id());
+    count_work(10);
+    work_seen.push_back(work_done() - work_before);
+  });
+  CHECK(threads.size() == 1);
+  CHECK_FALSE(threads.contains(std::this_thread::get_id()));
+  CHECK(work_seen == std::vector<std::uint64_t>{10, 20, 30});
+  CHECK(work_done() == work_before + 30);
+}
+
+TEST_CASE_FIXTURE(fixture, "a batch goes on without the handlers that do not return") {
+  const auto hangs = [&](std::string_view, request_context&) {
+    release.wait(false);
+    return std::string("late");
+  };
+  add("hangs", short_ms, hangs);
+  add("hangs-too", short_ms, hangs);
+  add("other", long_ms, [](std::string_view, request_context& c) { return c.get("/x")->data; });
+  const auto work_before = work_done();
+  const auto results = run_all({"other", "hangs", "other", "hangs", "hangs-too", "other"}, [] { count_work(1); });
+  std::vector<err> errors;
+  errors.reserve(results.size());
+  for (const auto& one : results) errors.push_back(one.error);
+  CHECK(errors ==
+        std::vector{err::ok, err::request_timeout, err::ok, err::system_error, err::request_timeout, err::ok});
+  CHECK(results.back().text == "data");
+  CHECK(work_done() == work_before + 6);
+  CHECK(executor->stuck() == 2);
+  release = true;
+  release.notify_all();
+  while (executor->stuck() != 0) std::this_thread::yield();
+  CHECK(run("hangs").text == "late");
+}
+
+TEST_CASE_FIXTURE(fixture, "a handler is not charged for the time of its batch") {
+  add("t", short_ms, [](std::string_view, request_context&) { return std::string(); });
+  const auto outlast_limit = [] { std::this_thread::sleep_for(std::chrono::milliseconds(2 * short_ms)); };
+  for (const auto& result : run_all({"t", "t", "t"}, outlast_limit)) CHECK(result.error == err::ok);
+}
+
+TEST_CASE_FIXTURE(fixture, "an exception of the loop between two calls reaches the caller") {
+  add("t", long_ms, [](std::string_view, request_context&) { return std::string("fine"); });
+  CHECK_THROWS_AS(run_all({"t", "t"}, [] { throw std::logic_error("ours"); }), std::logic_error);
+  CHECK(run("t").text == "fine");
+}
+
 TEST_CASE("a node counts what its types did, all versions of a name together") {
   caf::actor_system_config cfg;
   caf::actor_system system{cfg};
@@ -193,7 +278,10 @@ TEST_CASE("a node counts what its types did, all versions of a name together") {
   watched_context context;
   {
     node_executor executor(system, known, stats);
-    auto run = [&](const char* name, std::uint16_t version) { executor.run(*known.find(name, version), "", context); };
+    auto run = [&](const char* name, std::uint16_t version) {
+      const auto& type = *known.find(name, version);
+      return type.ours ? executor.run(type, "", context) : run_alone(executor, {type, "", context});
+    };
     run("t", 1), run("t", 1), run("t", 2), run("troupe.t", 1), run("slow", 1);
     release = true;
     while (executor.stuck()) std::this_thread::yield();

@@ -136,6 +136,7 @@ TEST_CASE("a type that is read-only is served by the node that was asked, behind
   c.send(op::create, create_body("/zookeeper/call/r", "/n"));
   CHECK_FALSE(c.take());
   e.commit();
+  e.take_turn(2);
   CHECK(c.take()->error() == err::ok);
   CHECK(answer_of(*c.take()).text == "x,2");
   CHECK(c.take()->rest().ustring() == "/zookeeper/call/r/eCwy");
