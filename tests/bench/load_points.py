@@ -1,5 +1,7 @@
 """The points that put a steady load on two kinds of servers in turn, in the form of points.py."""
+import argparse
 import concurrent.futures
+import json
 import os
 import string
 
@@ -69,6 +71,22 @@ def linearizable(machine, how):
         return {"linearizable: " + name: in_turn([confirming, plain], how, name) for name in ("get-32x1", "get-32x32")}
     finally:
         confirming.close()
+
+
+def plugins(machine: servers.Machine, how: argparse.Namespace) -> dict:
+    """The CPU time of the nodes for each request: through a plug-in, and plain."""
+    settings = {"plugins": json.dumps([str(servers.PROGRAMS / "libbench_plugin.so")])}
+    rows = {}
+    for name in "create", "exists":
+        sides = [], []
+        for _ in range(how.runs):
+            for side, more in zip(sides, (["--plugin"], [])):
+                report = servers.zkload(machine.troupe(fresh=True, settings=settings), "--mix", name + "=100", "--clients", 1, "--depth", 100,
+                                        "--size", 16, "--keys", 100, "--seconds", how.seconds, "--warmup", how.seconds * 0.4, *more)
+                side.append({**run_of(report), "value": report["server_cpu_s_per_100k"] * 10})
+        rows["plugins: " + name] = "us", sides
+    machine.stop()
+    return rows
 
 
 def stale_shares(ensemble, seconds, loaded):

@@ -194,6 +194,7 @@ GROUPS = {
     "etcd": {"etcd": etcd_points.one_key},
     "instructions": {"instructions": instruction_points.instructions},
     "write-limit": {"write-limit": load_points.write_limit},
+    "plugins": {"plugins": load_points.plugins},
     "stale-reads": {"stale-reads": load_points.stale_reads},
     "linearizable": {"linearizable": load_points.linearizable},
     "alone": {"echo-limit": echo_limit, "fsync-limit": fsync_limit, "sessions": sessions, "churn": churn, "watches": watches},

@@ -16,7 +16,7 @@ SIDES = {"zookeeper": ["Troupe", "ZooKeeper"], "alone": ["figure"], "backups": [
          "tls": ["with TLS", "without"], "log-reads": ["during", "without"], "migration": ["figure"],
          "write-limit": ["Troupe", "the limit"], "stale-reads": ["Troupe", "ZooKeeper"], "linearizable": ["linearizable", "default"],
          "deployed": ["Troupe", "ZooKeeper"], "etcd": ["Troupe", "etcd"], "instructions": ["figure"],
-         "failover": ["Troupe", "ZooKeeper"]}
+         "failover": ["Troupe", "ZooKeeper"], "plugins": ["plug-in", "plain"]}
 
 
 class Unreadable(Exception):

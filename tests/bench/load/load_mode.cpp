@@ -184,6 +184,7 @@ class load_generator : public session_loop {
       case set_kind:
         return set(s, path_of(k), k, tag, opt.size, began);
       case exists_kind:
+        if (opt.plugin) return call(s, "bench.nothing", std::string(opt.size, 'x'), exists_kind, began);
         return exists(s, path_of(k), k, began);
       case children_kind:
         return children(s, paths_.directories[k / keys_per_directory], k / keys_per_directory, began);
@@ -192,12 +193,18 @@ class load_generator : public session_loop {
       case delete_kind:
         return remove(s, made(s, s.done++), 0, began);
       default:
+        if (opt.plugin)
+          return call(s, "bench.create", made(s, s.next++) + ' ' + std::string(opt.size, 'x'), create_kind, began);
         create(s, made(s, s.next), s.next, tag, opt.size, false, create_kind, began);
         ++s.next;
     }
   }
 
   void check(session& s, const pending& request, decoder& body) {
+    if (opt.plugin && (request.kind == create_kind || request.kind == exists_kind)) {
+      if (!body.text().starts_with("/zookeeper/call/bench.")) violation("a call answered with another path");
+      return;
+    }
     switch (request.kind) {
       case get_kind:
         return check_get(s, request.key, body);

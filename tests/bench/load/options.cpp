@@ -33,6 +33,7 @@ options (defaults):
   --rounds N (10)  --gap-ms MS (100)  --base PATH (/zkload)  --pids P,P: servers to charge CPU and RSS to
   --seed N (1)  --no-check-data: don't look into the values
   --filled: the --keys of a load are the znodes that --fill has made  --requests N: a load ends early after N requests
+  --plugin: in a load, create calls bench.create and exists calls bench.nothing (bench_plugin.cpp)
   --tls-ca FILE: connect with TLS  --tls-certificate FILE: the certificate and key of the clients, in PEM
   --latencies FILE: of a load, for each request two u64: when it began (CLOCK_MONOTONIC), and how long it took, in ns
 The JSON line goes to stdout, a human line to stderr. Exit status 1: violations, 2: could not run.
@@ -174,6 +175,8 @@ class parser {
       result_.tls_ca = value();
     } else if (name_ == "tls-certificate") {
       result_.tls_certificate = value();
+    } else if (name_ == "plugin") {
+      result_.plugin = true;
     } else if (name_ == "verify") {
       result_.verify = true;
     } else if (name_ == "take") {

@@ -53,6 +53,7 @@ struct options {
   double scale = 1;
   std::array<unsigned, kinds> mix = {0, 0, 100};
   bool filled = false;
+  bool plugin = false;
   bool verify = false;
   bool clean_up = false;
   bool take = false;

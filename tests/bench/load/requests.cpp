@@ -55,10 +55,10 @@ void session_loop::sync(session& s, kind as, std::uint64_t began) {
   encoder(s.out).i32(xid).i32(op_sync).text(opt.base);
 }
 
-void session_loop::call(session& s, const std::string& type, const std::string& json) {
-  std::int32_t xid = begin_request(s, call_kind, 0, 0, 0);
+void session_loop::call(session& s, const std::string& type, const std::string& request, kind as, std::uint64_t began) {
+  std::int32_t xid = begin_request(s, as, 0, 0, began);
   encoder e(s.out);
-  e.i32(xid).i32(op_create).text("/zookeeper/call/" + type).text(json);
+  e.i32(xid).i32(op_create).text("/zookeeper/call/" + type).text(request);
   e.i32(1).i32(all_permissions).text("world").text("anyone").i32(0);
 }
 

@@ -90,7 +90,8 @@ class session_loop {
   void remove(session& s, std::string_view path, std::uint64_t key, std::uint64_t began = 0);
   void sync(session& s, kind as = sync_kind, std::uint64_t began = 0);
   /// Of a request type of Troupe; answered as a create is.
-  void call(session& s, const std::string& type, const std::string& json);
+  void call(session& s, const std::string& type, const std::string& request, kind as = call_kind,
+            std::uint64_t began = 0);
   void encoded(session& s, opcode code, std::string_view body, kind as = encoded_kind);
   void close_session(session& s);
   void flush(session& s);
