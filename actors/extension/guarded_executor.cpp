@@ -39,7 +39,8 @@ constexpr std::chrono::seconds lasting_suspension{2};
 constexpr std::chrono::milliseconds unwatched_time{10};
 const auto process_start = extension_board::clock::now();
 
-/// Each thread has its own count, and the budget of a step must go on from one thread to the other. The difference may wrap around.
+/// Each thread counts its own work, but the caller and the worker spend one budget, so they pass the count to each other.
+/// To lower the count, the unsigned difference wraps around.
 void set_work_done(std::uint64_t units) { count_work(units - work_done()); }
 
 outcome timeout_of(const extension::registered& type) {
@@ -85,8 +86,8 @@ struct guarded_executor::worker {
   std::atomic<bool> is_stuck{false};
 };
 
-/// The calls in one worker's hands, shared with the caller that waits for them. The caller's data belongs to the worker until the
-/// batch is done, or until the caller leaves a handler behind. The caller can do that only while the handler is outside the gate.
+/// The calls that one worker runs while the caller waits. Only the worker touches the caller's data, until the batch is done or the
+/// caller leaves a handler behind that has exceeded its time. The caller never does that during an access to the tree.
 class guarded_executor::batch : public std::enable_shared_from_this<batch> {
  public:
   batch(const guarded_executor& executor, std::shared_ptr<worker> runner, const continuation& proceed)

@@ -18,8 +18,8 @@ using phase = connection::phase;
 
 constexpr std::size_t kept_output = 256 << 10;  ///< an empty buffer with more capacity than this is released
 
-/// A turn has this much work (base/work.hpp) for new output, as much again for the replies among the rest, and as much for
-/// postponed flushes.
+/// A turn has three budgets of this size (base/work.hpp). The first is for any output. When it is spent, only connections with a
+/// reply may use the second. The third is for postponed flushes, so that new output cannot starve them.
 constexpr std::uint64_t flush_budget = 20'000;
 /// The work of one write to a socket, without its bytes.
 constexpr std::uint64_t work_of_send = 60;

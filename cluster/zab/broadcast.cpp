@@ -238,10 +238,11 @@ void learner::on_proposals(proposals body, std::int64_t now_ms, effects& fx) {
   self_.append(body.records, now_ms, fx);
   on_commit(body.commit, fx);
   if (at_ != stage::following) return;
-  // The next tick may be too late. After it has left, the node gets the rest in small parts.
+  // The disk catches up in one write, which must fit on its volume. The lag can outgrow that room before the next tick, so it is
+  // checked here. A node that has left gets the remaining transactions in small parts when it rejoins.
   if (const auto lag_bytes = self_.log.lag_bytes(); lag_bytes > self_.own_health.log_lag_bytes)
     return self_.end("the disk of this node lags " + std::to_string(lag_bytes >> 20) +
-                     " MiB behind the ensemble, which is more than its transaction log has room for in one write");
+                     " MiB behind the ensemble, and has little room for the transaction log; free space on that disk");
   for (const auto origin : body.origins) awaited_by_[origin] = last;
   if (self_.commit_wait.is_long()) return fx.proposed.push_back({last, {}});
   fx.proposed.insert(fx.proposed.end(), std::make_move_iterator(body.records.begin()),

@@ -1,4 +1,4 @@
-// A leader whose own disk does not answer, while its followers do.
+// A leader or a follower whose own disk does not answer, while the other nodes go on.
 
 #include <doctest/doctest.h>
 
@@ -132,6 +132,37 @@ TEST_CASE_FIXTURE(leader_with_stalled_disk, "while syncs are slow, proposals lea
   sync(5000);
   submit_one();
   CHECK(peer.has_batch_in_flight());
+}
+
+TEST_CASE("a follower leaves only when more waits for its disk than its log has room for") {
+  constexpr std::size_t record_bytes = 1000;
+  node follower(2, 3);
+  follower.link(1);
+  follower.peer.follow(1, 0, follower.fx);
+  follower.hear(1, 1, leader_info{});
+  follower.disk();
+  follower.hear(1, 1, new_leader{0});
+  follower.disk();
+  follower.hear(1, 1, up_to_date{0});
+  follower.peer.on_resources({.log_lag_bytes = record_bytes + record_bytes / 2});
+  std::uint32_t counter = 0;
+  const auto hear_commit = [&] {
+    proposals sent;
+    sent.commit = make_zxid(1, ++counter);
+    sent.records.push_back({sent.commit, shared_bytes::copy_of(std::string(record_bytes, 'x'))});
+    follower.hear(1, 1, std::move(sent));
+  };
+
+  for (int i = 0; i < 5; ++i) {
+    hear_commit();
+    follower.disk();
+  }
+  hear_commit();
+  REQUIRE(follower.peer.role() == commit::role::following);
+  hear_commit();
+  CHECK(follower.peer.role() == commit::role::looking);
+  REQUIRE(follower.fx.role_ends.size() == 1);
+  CHECK(follower.fx.role_ends.front().ends_with("free space on that disk"));
 }
 
 TEST_CASE("a pong carries the health of its node, or none") {
