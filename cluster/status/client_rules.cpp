@@ -39,7 +39,7 @@ finding client_is_ahead(const ensemble_view& view, const node_report& report, zx
 
 }  // namespace
 
-/// A node that only lagged, or that had lost the leadership without knowing it, has refused the client for no lasting reason.
+/// If any node has the client's zxid, no data is lost: the refusing node only lagged, or had lost the leadership without knowing it.
 void diagnose_clients(const ensemble_view& view, std::vector<finding>& out) {
   const auto newest = newest_zxid(view);
   for (const auto& entry : view.nodes)

@@ -34,7 +34,7 @@ std::string memory_parts_text(const node_report& report) {
   return joined(parts, ", ", [](const part& one) { return one.second + " " + size_text(one.first); });
 }
 
-/// The remedy that fits the larger of the two parts that clients can grow.
+/// Advises limiting the top watcher if watches take more memory than the tree, and otherwise deleting znodes.
 void add_reduction(finding& found, const ensemble_view& view, const node_report& report) {
   const node_commands node(view, report.id);
   const auto& top = report.memory.top_watcher;

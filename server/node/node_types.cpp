@@ -78,7 +78,7 @@ node_types open_node_types(const node_config& config) {
     plugins.brings.clear();
     plugins.has_crashed = actors::recent_crashes(file.string()).last.has_value();
     load_plugin(file, plugins);
-    out.plugin_builds[file] = build_of(file);  // It reads the whole file, so the loader checks the file first.
+    out.plugin_builds[file] = build_of(file);  // This reads the whole file, so it follows the loader's checks.
     spdlog::info(fmt::format("plug-in {}: {}", file.string(), plugins.brings.empty() ? "nothing" : plugins.brings));
   }
   for (auto& r : config.request_types)

@@ -176,7 +176,7 @@ class command_download final : public download_queue::download {
   }
 
  private:
-  /// False if the command has failed. The download alone reports why.
+  /// False if the command has failed. The queue then repeats the download, and reports the error of that attempt.
   bool wait() try {
     has_waited_ = true;
     command_.finish();

@@ -45,7 +45,7 @@ void download_queue::start_downloads() try {
   if (wanted < 2) return;
   while (in_flight_.size() < wanted) in_flight_.push_back(source_.start(announced_[in_flight_.size()]));
 } catch (const persistence::storage_error&) {
-  // The reader may never need that file. If it does, the download alone reports the error.
+  // The reader may never need that file. If it does, `get_alone` tries again and reports the error.
 }
 
 fetched download_queue::get_alone(const std::string& name) {

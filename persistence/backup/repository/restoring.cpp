@@ -212,7 +212,7 @@ const manifest* base_before(const store& from, const contents& all, const manife
 }
 
 /// If `base_file` is not null, it receives the file of the base backup for a second read. Otherwise a downloaded base backup is
-/// removed before the log is read. `suffices` is asked after each log file, and true ends the restore there.
+/// removed before the log is read. The restore ends early if `suffices` returns true after a log file.
 std::unique_ptr<restored_tree> rebuild(const store& from, const contents& all, const manifest& m, const moment& when,
                                        const progress& told, std::optional<saved_file>* base_file,
                                        const std::function<bool(const restored_tree&)>& suffices = {}) {
@@ -282,7 +282,7 @@ class shared_replay {
   shared_replay(const store& from, const contents& all, const manifest& base, test_findings& findings)
       : from_(from), all_(all), base_(base), findings_(findings) {}
 
-  /// After each log file. True if the rest of the log has been applied to an equal tree. Throws if that has failed and would fail again.
+  /// True if an earlier test has applied the rest of the log to an equal tree. Throws if that test failed at a file that is still unreadable.
   bool joins_earlier(const restored_tree& restored) {
     const auto zxid = restored.tree().zxid();
     if (!start_) start_.emplace(zxid, state_of(restored));
@@ -292,7 +292,7 @@ class shared_replay {
     reached_ = earlier->second.reached;
     const auto rest = pieces_after(reached_->last, all_.log);
     if (rest.empty()) return true;
-    // The failure may have been an outage, or may show only in a tree. If the file can be read now, this replay goes on.
+    // The earlier test failed at this file. If the file is readable, the cause was an outage or a transaction, so this replay continues.
     with_hint([&] { read_through(rest.front()); }, base_, reached_->last);
     reached_ = verdict_of(restored.tree());
     return false;

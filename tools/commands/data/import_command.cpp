@@ -177,7 +177,7 @@ int import_server(const import_options& o) {
 constexpr std::size_t max_line_mib = 400;
 constexpr std::size_t max_line_bytes = max_line_mib << 20;
 
-/// False at the end of the input. It stops after a zero byte and just beyond the limit, because the caller refuses such a line.
+/// False at the end of the input. A line with a zero byte or beyond the limit is read only in part, because the caller refuses it.
 bool read_line(std::FILE* in, std::string& line) {
   line.clear();
   for (int byte = ::getc_unlocked(in); byte != '\n'; byte = ::getc_unlocked(in)) {

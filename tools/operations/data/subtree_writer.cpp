@@ -30,7 +30,7 @@ bool is_readable_by_all(const zk::acl_list& acl) {
          });
 }
 
-/// The parent of `path` must have been looked up for `present`.
+/// Call this only when the plan has looked up the parent of `path`, or knows that the parent is missing.
 bool has_missing_parent(const subtree& present, const std::string& path) {
   const auto parent = tree::parent_of(path);
   return parent.size() > 1 && !present.znodes.contains(std::string(parent));
@@ -102,7 +102,7 @@ class write_planner {
       for (; first != next; ++first)
         if (const auto now = there_.znodes.find(first->first); now != there_.znodes.end())
           drop_equal_data(all, now->second);
-      // Parents come first, so that of `next` is known. Nothing exists below a missing znode.
+      // Nothing exists below a missing znode. Parents come first, so we already know whether the parent of `next` exists.
       while (next != all.end() && has_missing_parent(there_, next->first)) ++next;
     }
   }
