@@ -64,11 +64,12 @@ using notifier_inbox = io::inbox<stream_batch, msg::past_records, msg::tenant_li
 using resources_inbox = io::inbox<msg::memory_used, msg::disk_space, msg::ensemble_memory, msg::tick>;
 
 using log_writer_inbox =
-    io::inbox<msg::persist, msg::turn, msg::log_read, msg::find_records, msg::read_past_records, msg::read_over,
-              msg::flush_over, msg::log_scrubbed, msg::reached, msg::member_memories, msg::listed_fingerprint,
-              msg::checkpoint, msg::commit_point, msg::checkpointed, msg::checkpoint_space, msg::backed_up,
-              msg::give_up_data, msg::tick>;
+    io::inbox<msg::persist, msg::turn, msg::sync_over, msg::ensemble_level, msg::log_read, msg::find_records,
+              msg::read_past_records, msg::read_over, msg::flush_over, msg::log_scrubbed, msg::reached,
+              msg::member_memories, msg::listed_fingerprint, msg::checkpoint, msg::commit_point, msg::checkpointed,
+              msg::checkpoint_space, msg::backed_up, msg::give_up_data, msg::tick>;
 using log_reader_inbox = io::inbox<msg::finish_read>;
+using log_syncer_inbox = io::inbox<msg::run_sync>;
 using log_flusher_inbox = io::inbox<msg::run_flush>;
 using checkpointer_inbox = io::inbox<msg::checkpoint, msg::ensemble_level, msg::snapshot_read, msg::install, msg::role,
                                      msg::turn, msg::checkpoint_requested, msg::tick>;

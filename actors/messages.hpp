@@ -24,6 +24,7 @@
 #include "cluster/zab/zab_peer.hpp"
 #include "persistence/checkpoint/checkpoint_spool.hpp"
 #include "persistence/store/background_flush.hpp"
+#include "persistence/store/background_sync.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe {
@@ -319,6 +320,16 @@ struct run_flush {
 };
 /// Log flusher -> log writer.
 struct flush_over {};
+/// Log writer -> log syncer.
+struct run_sync {
+  std::size_t lane;
+  persistence::syncs_in_background::sync_job sync;
+};
+/// Log syncer -> log writer.
+struct sync_over {
+  std::size_t lane;
+  std::int64_t took_us;
+};
 /// Broadcast -> log writer.
 struct reached {
   std::vector<zab::reach> list;
@@ -356,7 +367,8 @@ struct checkpoint {
   tree::state_changes changes;
   std::unique_ptr<persistence::checkpoint_spool> earlier_parts{};
 };
-/// Commit -> checkpointer, before any checkpoint that has it; commit -> links.
+/// Commit -> checkpointer, before any checkpoint that has it; commit -> links; checkpointer -> log writer, once the data
+/// directory is marked with it.
 struct ensemble_level {
   level_t level;
 };

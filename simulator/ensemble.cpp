@@ -71,14 +71,16 @@ class observed_flush final : public persistence::log_flush {
 }  // namespace
 
 const char* name_of(std::size_t part) {
-  static constexpr const char* names[parts] = {"commit",         "broadcast",  "election",   "session tracker",
-                                               "watch notifier", "resources",  "status",     "log writer",
-                                               "checkpointer",   "log reader", "log flusher"};
-  return names[part];
+  static constexpr const char* names[] = {"commit",         "broadcast",  "election",    "session tracker",
+                                          "watch notifier", "resources",  "status",      "log writer",
+                                          "checkpointer",   "log reader", "log flusher", "log syncer"};
+  return names[std::min<std::size_t>(part, part_first_syncer)];
 }
 
 /// Tells the observer what is about to be written, and what is on disk.
-class ensemble::observed_log final : public persistence::log_store, public persistence::flushes_in_background {
+class ensemble::observed_log final : public persistence::log_store,
+                                     public persistence::flushes_in_background,
+                                     public persistence::syncs_in_background {
  public:
   observed_log(node& n, ensemble& e, std::unique_ptr<persistence::log_store> inner)
       : node_(n), ensemble_(e), inner_(std::move(inner)) {}
@@ -126,10 +128,24 @@ class ensemble::observed_log final : public persistence::log_store, public persi
     watch().watching(node_, [&] { background().end_flush(); });
   }
 
+  sync_job begin_write(std::span<const zab::persist_op> ops, std::size_t lane) override {
+    watch().on_writing(node_, ops);
+    auto sync = watch().watching(node_, [&] { return syncs().begin_write(ops, lane); });
+    if (!sync) return nullptr;
+    watch().on_unsynced(node_, lane);
+    node_.busy_until_us = ensemble_.world_.now_us() + node_.busy_after_write_us;
+    return [&n = node_, &all = ensemble_, sync = std::move(sync)] { all.observer_of(n).watching(n, sync); };
+  }
+  void end_write(std::size_t lane) override {
+    watch().on_synced(node_, lane);  // First, because a crash while the high-water mark is raised leaves the write.
+    watch().watching(node_, [&] { syncs().end_write(lane); });
+  }
+
  private:
   /// A running node gets another observer when it joins a stray.
   observer& watch() const { return ensemble_.observer_of(node_); }
   flushes_in_background& background() { return dynamic_cast<flushes_in_background&>(*inner_); }
+  syncs_in_background& syncs() { return dynamic_cast<syncs_in_background&>(*inner_); }
 
   bool flushing_ = false;
   node& node_;
@@ -557,9 +573,10 @@ void ensemble::make_actors(node& n, const node_config& config, persistence::stor
   status_actor::connect(all.status, {all.supervisor, all.links, all.commit, all.log_writer});
   connect_core(all);
 
-  const io::inbox<> of_part[parts] = {all.commit,       all.broadcast,  all.election,   all.tracker,
-                                      all.notifier,     all.resources,  all.status,     all.log_writer,
-                                      all.checkpointer, all.log_reader, all.log_flusher};
+  std::vector<io::inbox<>> of_part{all.commit,       all.broadcast,  all.election,   all.tracker,
+                                   all.notifier,     all.resources,  all.status,     all.log_writer,
+                                   all.checkpointer, all.log_reader, all.log_flusher};
+  of_part.insert(of_part.end(), all.log_syncers.begin(), all.log_syncers.end());
   for (std::size_t i = 0; i < parts; ++i) {
     n.seats[i] = {of_part[i].actor(), nullptr, n.id, i};
     stage_.add(n.seats[i]);
@@ -667,7 +684,7 @@ void ensemble::resume_disk(node_id id) {
   auto& n = at(id);
   if (!n.up) return;
   n.stalled = false;
-  for (auto p : {part_log, part_state, part_reader, part_flusher})
+  for (std::size_t p = part_log; p < parts; ++p)
     if (n.seats[p].job && std::ranges::count(ready_, &n.seats[p]) == 0) ready_.push_back(&n.seats[p]);
 }
 
@@ -964,6 +981,8 @@ void ensemble::step() {
     auto& n = at(static_cast<node_id>(s->node));
     // Long enough, at times, for the journal to fill up.
     if (s->part == part_flusher && disk_chance_.one_in(4)) us += disk_chance_.between(0, 200'000);
+    // The log writer takes a sync's time for each message, so only longer syncs overlap. They end in any order.
+    if (s->part >= part_first_syncer) us += disk_chance_.between(0, 5 * o.sync_us);
     if (s->part == part_log) us += std::max<std::int64_t>(n.busy_until_us - world_.now_us(), 0);
     world_.after(us, [this, s, id = n.id, boot = n.boot] {
       auto& m = at(id);

@@ -35,9 +35,10 @@ enum part : std::size_t {
   part_log,
   part_state,
   part_reader,
-  part_flusher
+  part_flusher,
+  part_first_syncer
 };
-inline constexpr std::size_t parts = 11;
+inline constexpr std::size_t parts = part_first_syncer + persistence::sync_lanes;
 constexpr bool is_of_disk(std::size_t part) { return part >= part_log; }
 const char* name_of(std::size_t part);
 

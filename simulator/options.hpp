@@ -27,7 +27,7 @@ struct options {
   std::size_t snapshot_distance_bytes = 64 << 20, log_retain_bytes = 1 << 30, max_request_bytes = 0xfffff;
   std::size_t window_bytes = 4000, chunk_bytes = 1000;
   std::uint32_t max_counter = 0xffffffff;  ///< small: epochs roll over
-  bool overlaps_batches = false;           ///< leaders pace their batches as on slow disks
+  bool overlaps_batches = false;           ///< leaders pace their batches, and syncs overlap, as on slow disks
   bool leader_priorities = false;          ///< the nodes have different ones
 
   // ---- how long, how much

@@ -50,7 +50,10 @@ caf::behavior checkpointer::make_behavior() {
         write_waiting();
       },
       [this](boxed<msg::turn>&) { write_waiting(); },
-      [this](boxed<msg::ensemble_level>& m) { files_.store_level(m->level); },
+      [this](boxed<msg::ensemble_level>& m) {
+        files_.store_level(m->level);
+        to_.log_writer.send(std::move(m));
+      },
       [this](boxed<msg::snapshot_read>& m) {
         auto& r = m->what;
         if (r.close) {

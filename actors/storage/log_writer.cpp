@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/members/members_record.hpp"
+#include "cluster/zab/batch_pacing.hpp"
 
 namespace troupe::actors {
 
@@ -21,6 +22,17 @@ msg::past_records committed_of(const watch::past_records_wanted& wanted, read_re
   if (found.position < 0) return {wanted, {}, true, base};
   while (!found.records.empty() && found.records.back().zxid > wanted.upto) found.records.pop_back();
   return {wanted, std::move(found.records), false, 0};
+}
+
+/// Under a heavy load the disk is busy anyway, and overlapping syncs would only split the batches.
+bool is_small_append(const std::vector<zab::persist_op>& ops) {
+  std::int64_t records = 0;
+  for (const auto& op : ops) {
+    const auto* append = std::get_if<zab::append_records>(&op);
+    if (!append) return false;
+    records += std::ssize(append->records);
+  }
+  return records != 0 && records < zab::batch_pacing::large_batch;
 }
 
 /// The part of the log that a compaction copies. The journal stays where it is, so it takes neither time nor free space.
@@ -63,6 +75,11 @@ caf::behavior log_writer::make_behavior() {
       [this](boxed<msg::turn>&) {
         flush_sent_ = false;
         flush_unless_full();
+      },
+      [this](boxed<msg::sync_over>& m) { on_sync_over(*m); },
+      [this](boxed<msg::ensemble_level>& m) {
+        if (m->level >= overlapping_syncs_level && !to_.log_syncers.empty())
+          syncs_ = dynamic_cast<persistence::syncs_in_background*>(log_.get());
       },
       [this](boxed<msg::log_read>& m) {
         const auto answer = [what = m->what, to = to_.broadcast](read_result found, zxid_t) {
@@ -128,7 +145,7 @@ caf::behavior log_writer::make_behavior() {
         if (!flush_sent_) flush_unless_full();
         begin_reads();
         const bool is_trim_due = !waits_for_room() && waiting_.empty() && log_->trim_pending();
-        if (is_trim_due && !keep_flusher_busy(flush_when::pending)) log_->write({});
+        if (is_trim_due && !keep_flusher_busy(flush_when::pending) && in_flight_.empty()) log_->write({});
         if (!log_->trim_pending()) stats_.log_base = log_->state().base;
         scrub();
       });
@@ -147,25 +164,46 @@ bool log_writer::waits_for_room() const { return takes_part_ && !allowed_.may_wr
 void log_writer::flush_unless_full() {
   const auto is_append = [](const zab::persist_op& op) { return std::holds_alternative<zab::append_records>(op); };
   if (takes_part_ && !std::ranges::all_of(waiting_, is_append)) check_space();
-  if (!waits_for_room()) flush();
+  if (waits_for_room() || in_flight_.size() >= overlap_.limit()) return;
+  if (!begin_write()) flush();
+}
+
+bool log_writer::begin_write() {
+  if (!syncs_ || !takes_part_ || overlap_.limit() == 1 || !is_small_append(waiting_)) return false;
+  if (held_checkpoint_ || held_reached_) return false;  // They wait until no write is in flight.
+  const auto began_us = env_.monotonic_us();
+  auto sync = syncs_->begin_write(waiting_, next_lane_);
+  if (!sync) return false;
+  // Writes end in their order, so the lane after the newest one is free.
+  const auto lane = std::exchange(next_lane_, (next_lane_ + 1) % persistence::sync_lanes);
+  to_.log_syncers.at(lane).send(msg::run_sync{lane, std::move(sync)});
+  on_written(began_us, lane);
+  return true;
 }
 
 void log_writer::flush() {
   if (waiting_.empty()) return;
   // A node writes its epoch before it serves, so it never serves with a disk that has not been measured.
   if (!has_checked_space_) check_space();
-  auto before = env_.monotonic_us();
+  const auto began_us = env_.monotonic_us();
   log_->write(waiting_);
-  auto us = static_cast<std::uint64_t>(env_.monotonic_us() - before);
-  stats_.log_writes.add(us);
-  if (us >= slow_write_us) events_.add(fmt::format("took {} ms to write its transaction log", us / 1000));
+  on_written(began_us, std::nullopt);
+}
+
+void log_writer::on_written(std::int64_t began_us, std::optional<std::size_t> lane) {
+  unacknowledged_write write{.token = token_,
+                             .began_us = began_us,
+                             .took_us = env_.monotonic_us() - began_us,
+                             .lane = lane,
+                             .is_synced = !lane,
+                             .is_small_append = is_small_append(waiting_),
+                             .has_overlapped = !in_flight_.empty()};
   std::uint64_t appended = 0;
   for (auto& op : waiting_) {
     if (auto* a = std::get_if<zab::append_records>(&op)) {
       appended += a->records.size();
       marks_.appended(a->records);
-      if (!a->records.empty())
-        stats_.written.add({a->records.back().zxid, before, before + static_cast<std::int64_t>(us)});
+      if (!a->records.empty()) write.last = a->records.back().zxid;
     } else if (auto* t = std::get_if<zab::truncate_after>(&op)) {
       marks_.truncated(t->last);
     } else if (std::holds_alternative<zab::reset_log>(op)) {
@@ -180,10 +218,36 @@ void log_writer::flush() {
   if (appended != 0) stats_.log_batches.add(appended);
   waiting_.clear();
   stats_.log_records = static_cast<std::uint64_t>(marks_.records());
-  to_.broadcast.send(msg::durable{token_, static_cast<std::int64_t>(us)});
-  release_held();
+  if (!in_flight_.empty()) in_flight_.back().has_overlapped = true;
+  in_flight_.push_back(write);
+  acknowledge_in_order();
   keep_flusher_busy(flush_when::due);
   if (static_cast<std::uint64_t>(marks_.bytes() - checked_at_) >= measure_every_bytes_) check_space();
+}
+
+void log_writer::on_sync_over(const msg::sync_over& over) {
+  for (auto& write : in_flight_) {
+    if (write.lane != over.lane) continue;
+    write.is_synced = true;
+    write.took_us += over.took_us;
+  }
+  acknowledge_in_order();
+  if (!flush_sent_) flush_unless_full();
+}
+
+/// A write also waits for the syncs before it, because one of them may yet fail.
+void log_writer::acknowledge_in_order() {
+  for (; !in_flight_.empty() && in_flight_.front().is_synced; in_flight_.pop_front()) {
+    const auto& write = in_flight_.front();
+    if (write.lane) syncs_->end_write(*write.lane);
+    if (write.is_small_append) overlap_.on_sync(write.took_us, write.has_overlapped);
+    const auto us = static_cast<std::uint64_t>(write.took_us);
+    stats_.log_writes.add(us);
+    if (us >= slow_write_us) events_.add(fmt::format("took {} ms to write its transaction log", us / 1000));
+    if (write.last != 0) stats_.written.add({write.last, write.began_us, write.began_us + write.took_us});
+    to_.broadcast.send(msg::durable{write.token, write.took_us});
+  }
+  release_held();
 }
 
 void log_writer::give_up_data(msg::give_up_data& last) {
@@ -204,7 +268,7 @@ bool log_writer::keep_flusher_busy(flush_when wanted) {
 }
 
 void log_writer::release_held() {
-  if (!waiting_.empty()) return;
+  if (!waiting_.empty() || !in_flight_.empty()) return;
   if (held_checkpoint_) to_.checkpointer.send(std::move(*held_checkpoint_));
   held_checkpoint_.reset();
   if (held_reached_) files_.store_reached(held_reached_->list);

@@ -4,7 +4,8 @@
 /// It exits at the first failed write or sync, and the node with it: after a failed sync neither LMDB nor the kernel can
 ///         be trusted.
 /// Group commit: everything that waits in the mailbox goes into one transaction; while the disk syncs, the next
-/// gathers.
+/// gathers. On a slow disk, the log syncers sync a few small writes at once (persistence/log/sync_overlap.hpp). Writes are always
+/// acknowledged in their order.
 /// Reads are answered in their order. One that needs the disk is only begun here: the log reader finishes and answers it.
 /// It measures the volumes for the whole node, and carries out or passes on what health::disk_budget decides.
 
@@ -19,7 +20,9 @@
 #include "actors/common/isolated_actor.hpp"
 #include "actors/storage/compactor.hpp"
 #include "persistence/log/log_marks.hpp"
+#include "persistence/log/sync_overlap.hpp"
 #include "persistence/store/background_flush.hpp"
+#include "persistence/store/background_sync.hpp"
 
 namespace troupe::actors {
 
@@ -29,7 +32,8 @@ struct log_writer_settings {
   persistence::log_retention retention;
   health::disk_budget disk;
   std::size_t chunk_bytes;
-  std::size_t scrub_bytes;  ///< per second
+  std::size_t scrub_bytes;    ///< per second
+  std::int64_t slow_sync_us;  ///< persistence::sync_overlap
 };
 
 struct log_writer_recipients {
@@ -38,8 +42,9 @@ struct log_writer_recipients {
   broadcast_inbox broadcast;
   checkpointer_inbox checkpointer;
   resources_inbox resources;
-  log_reader_inbox log_reader;    ///< null: the log writer reads by itself
-  log_flusher_inbox log_flusher;  ///< null: the log writer commits to LMDB by itself
+  log_reader_inbox log_reader;                  ///< null: the log writer reads by itself
+  log_flusher_inbox log_flusher;                ///< null: the log writer commits to LMDB by itself
+  std::vector<log_syncer_inbox> log_syncers{};  ///< one for each lane; empty: the log writer syncs by itself
 };
 
 class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients> {
@@ -57,9 +62,27 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
     msg::finish_read::answering answer;
   };
 
+  struct unacknowledged_write {
+    std::uint64_t token = 0;
+    zxid_t last = 0;  ///< 0: it appends no record
+    std::int64_t began_us = 0;
+    std::int64_t took_us = 0;
+    std::optional<std::size_t> lane{};  ///< nothing: the log writer has synced it by itself
+    bool is_synced = false;
+    bool is_small_append = false;  ///< only the times of such writes are comparable
+    bool has_overlapped = false;
+  };
+
   bool waits_for_room() const;
   void flush_unless_full();
+  /// Writes what waits, and leaves the sync to a log syncer. False: it has not, and `flush` must.
+  bool begin_write();
+  /// Writes and syncs what waits.
   void flush();
+  /// What waited has been written.
+  void on_written(std::int64_t began_us, std::optional<std::size_t> lane);
+  void on_sync_over(const msg::sync_over&);
+  void acknowledge_in_order();
   /// Hands work to the flusher if it is free. False: it has none.
   bool keep_flusher_busy(persistence::flushes_in_background::when);
   void give_up_data(msg::give_up_data&);
@@ -83,9 +106,13 @@ class log_writer : public isolated_actor<log_writer_inbox, log_writer_recipients
   std::unique_ptr<persistence::log_store> log_;
   persistence::flushes_in_background* background_ = nullptr;  ///< `log_`; null without a flusher
   bool flusher_busy_ = false;
-  zxid_t flushed_base_ = 0;  ///< the base that the current flush stores
+  zxid_t flushed_base_ = 0;                            ///< the base that the current flush stores
+  persistence::syncs_in_background* syncs_ = nullptr;  ///< `log_`; null without syncers, and below their feature level
+  persistence::sync_overlap overlap_{settings_.slow_sync_us};
+  std::size_t next_lane_ = 0;
+  std::deque<unacknowledged_write> in_flight_;
   std::vector<zab::persist_op> waiting_;
-  // These must not get ahead of `waiting_`. A sync of their own would multiply the delay of a slow disk.
+  // These must not get ahead of `in_flight_` and `waiting_`. A sync of their own would multiply the delay of a slow disk.
   std::optional<msg::checkpoint> held_checkpoint_;
   std::optional<msg::reached> held_reached_;
   std::deque<wanted_read> reads_;  ///< not begun; each asker has one at a time

@@ -13,9 +13,9 @@ namespace troupe::persistence {
 
 namespace {
 
-/// The page cache keeps a file in units (folios) as large as the writes that created it, and each sync of a small block
-/// walks the block's whole unit.
-constexpr std::size_t zeros_at_once = std::size_t{16} << 10;
+/// The page cache keeps a file in units (folios) as large as the writes that created it. The kernel writes a folio only once at a
+/// time, so the syncs of two blocks in one folio could not overlap.
+constexpr std::size_t zeros_at_once = journal::alignment;
 /// A multiple of the alignment, and little enough to stay in the processor's cache.
 constexpr std::size_t searched_at_once = std::size_t{256} << 10;
 
@@ -35,6 +35,10 @@ struct journal::block {
   std::size_t at = 0;
 
   std::string_view records() const { return std::string_view(bytes).substr(header_bytes); }
+  /// The newest block that was known to be durable when this one was written.
+  std::uint64_t durable_sequence() const {
+    return sequence - 1 - (number_at<std::uint64_t>(bytes, 16) >> sequence_bits);
+  }
 };
 
 journal journal::create(std::filesystem::path name, std::size_t size_bytes, medium& on) {
@@ -67,7 +71,7 @@ journal::journal(std::filesystem::path name, const journal_mark& m, medium& on)
 
 std::uint64_t journal::sequence_in(std::string_view header) const {
   if (header.size() < header_bytes || number_at<std::uint64_t>(header, 8) != id_) return 0;
-  return number_at<std::uint64_t>(header, 16);
+  return number_at<std::uint64_t>(header, 16) & sequence_mask;
 }
 
 journal::block journal::read_block(std::size_t at) const {
@@ -125,7 +129,7 @@ log_records journal::read_to_end() {
 
 log_records journal::recover() {
   auto out = read_to_end();
-  require_intact_end();
+  has_dropped_blocks_ = require_intact_end();
   return out;
 }
 
@@ -140,19 +144,29 @@ log_records journal::read_beside_writer() {
   return out;
 }
 
-void journal::require_intact_end() const {
-  for (auto from = start_ == 0 ? position_ : 0; from < size_; from += searched_at_once) refuse_later_blocks(from);
+bool journal::require_intact_end() const {
+  bool found = false;
+  for (auto from = start_ == 0 ? position_ : 0; from < size_; from += searched_at_once)
+    if (check_later_blocks(from)) found = true;
+  return found;
 }
 
-void journal::refuse_later_blocks(std::size_t from) const {
+bool journal::check_later_blocks(std::size_t from) const {
+  const auto missing = sequence_ + 1;
   const auto bytes = file_->read_at(std::min(searched_at_once, size_ - from), from);
+  bool found = false;
   for (std::size_t at = 0; at < bytes.size(); at += alignment) {
-    if (sequence_in(std::string_view(bytes).substr(at)) <= sequence_) continue;
-    if (const auto later = read_block(from + at).sequence; later > sequence_)
-      throw data_damage(place() + ": the block of sequence " + std::to_string(sequence_ + 1) +
-                        " is corrupt: the block of sequence " + std::to_string(later) + ", at byte " +
+    const auto claimed = sequence_in(std::string_view(bytes).substr(at));
+    if (claimed < missing) continue;
+    // A torn block counts too: a new block with the same records could supply the sectors that it lacks.
+    if (claimed > missing) found = true;
+    const auto later = read_block(from + at);
+    if (later.sequence == missing || (later.sequence > missing && later.durable_sequence() >= missing))
+      throw data_damage(place() + ": the block of sequence " + std::to_string(missing) +
+                        " is corrupt: the block of sequence " + std::to_string(later.sequence) + ", at byte " +
                         std::to_string(from + at) + ", is intact, which rules out an interrupted write");
   }
+  return found;
 }
 
 std::size_t journal::file_bytes(std::size_t wanted) { return std::max(aligned(wanted), alignment); }
@@ -173,6 +187,7 @@ void journal::release(const journal_mark& committed) {
 
 void journal::write(std::span<const log_record> records, std::size_t block_bytes) {
   if (!fits(block_bytes)) throw std::logic_error("journal: a block of " + std::to_string(block_bytes) + " bytes");
+  if (unsynced_blocks_ > UINT8_MAX) throw std::logic_error("journal: too many unsynced blocks");
   if (!fits_at_position(block_bytes)) wrap();
   if (block_bytes > buffer_size_) {
     buffer_.reset(static_cast<char*>(std::aligned_alloc(alignment, block_bytes)));
@@ -188,12 +203,20 @@ void journal::write(std::span<const log_record> records, std::size_t block_bytes
   }
   auto used = static_cast<std::size_t>(at - buffer_.get());
   std::memset(at, 0, block_bytes - used);
-  put(put(put(buffer_.get() + 4, static_cast<std::uint32_t>(used - header_bytes)), id_), sequence_ + 1);
+  const std::uint64_t sequence_and_unsynced = (sequence_ + 1) | unsynced_blocks_ << sequence_bits;
+  put(put(put(buffer_.get() + 4, static_cast<std::uint32_t>(used - header_bytes)), id_), sequence_and_unsynced);
   put(buffer_.get(), crc32c({buffer_.get() + 4, used - 4}));
   file_->write_at({buffer_.get(), block_bytes}, position_);
-  file_->sync();
   ++sequence_;
+  ++unsynced_blocks_;
   position_ += block_bytes;
 }
+
+void journal::sync() {
+  file_->sync();
+  unsynced_blocks_ = 0;
+}
+
+void journal::on_synced(std::uint64_t sequence) { unsynced_blocks_ = std::min(unsynced_blocks_, sequence_ - sequence); }
 
 }  // namespace troupe::persistence

@@ -1,6 +1,7 @@
 #include "persistence/log/journaled_log.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "persistence/store/file_io.hpp"
 
@@ -21,9 +22,10 @@ journaled_log::journaled_log(journaled_log_settings s, medium& on)
              .mendable = settings_.mendable},
             on) {
   recover();
+  for (auto& lane : lanes_) lane.descriptor = medium_.open(file_, medium::mode::write);
 }
 
-// All of it is on disk already: this only spares the next start the replay.
+// All that was acknowledged is on disk already: this only spares the next start the replay.
 journaled_log::~journaled_log() {
   try {
     if (guarded_.stopped() || waiting_.empty())
@@ -49,7 +51,14 @@ void journaled_log::recover() {
   }
   lmdb_.check_high_water(last, place);
   // Only now the mark: a block that is read here may be in the kernel alone.
-  if (!waiting_.empty()) to_lmdb({});
+  const bool has_dropped_blocks = journal_ && journal_->has_dropped_blocks();
+  if (has_dropped_blocks) journal_->pass_over_dropped();
+  if (!waiting_.empty()) {
+    to_lmdb({});
+  } else if (has_dropped_blocks) {
+    lmdb_.write({}, journal_->mark());
+    journal_->restart();
+  }
   lmdb_.acknowledged(last);
   if (journal_ && journal_->mark().size_bytes == journal::file_bytes(settings_.journal_bytes)) return;
   // While there is none, LMDB has no mark: a crash in between leaves a file that nobody believes.
@@ -83,8 +92,31 @@ std::optional<std::string> journaled_log::compact() {
 
 void journaled_log::write(std::span<const zab::persist_op> ops) {
   guarded_([&] {
-    if (lmdb_.flush_has_run()) end_flush();  // no write is acknowledged after a failed flush
-    if (!to_journal(ops)) to_lmdb(ops);
+    for (auto& lane : lanes_) lane.sequence = 0;  // This write covers their blocks, and may truncate their records.
+    if (!to_journal(ops)) return to_lmdb(ops);
+    journal_->sync();
+    lmdb_.acknowledged(waiting_.back().zxid);
+  });
+}
+
+syncs_in_background::sync_job journaled_log::begin_write(std::span<const zab::persist_op> ops, std::size_t lane) {
+  return guarded_([&]() -> sync_job {
+    auto& taken = lanes_.at(lane);
+    if (taken.sequence != 0) throw std::logic_error("log: a second write in lane " + std::to_string(lane));
+    if (!to_journal(ops)) return nullptr;
+    taken.sequence = journal_->mark().covered;
+    taken.last = waiting_.back().zxid;
+    return [descriptor = taken.descriptor] { descriptor->sync(); };
+  });
+}
+
+void journaled_log::end_write(std::size_t lane) {
+  guarded_([&] {
+    auto& ended = lanes_.at(lane);
+    if (ended.sequence == 0) return;
+    journal_->on_synced(std::exchange(ended.sequence, 0));
+    // A trim may have committed later records to LMDB meanwhile, and the high-water mark must not fall.
+    lmdb_.acknowledged(std::max(ended.last, lmdb_.state().last));
   });
 }
 
@@ -114,6 +146,7 @@ bool journaled_log::has_room(std::size_t bytes, std::size_t block_bytes) const {
 }
 
 bool journaled_log::to_journal(std::span<const zab::persist_op> ops) {
+  if (lmdb_.flush_has_run()) end_flush();  // no write is acknowledged after a failed flush
   std::size_t records = 0, payload = 0;
   for (auto& op : ops) {
     auto* a = std::get_if<zab::append_records>(&op);
@@ -137,7 +170,6 @@ bool journaled_log::to_journal(std::span<const zab::persist_op> ops) {
     }
   journal_->write(std::span(waiting_).subspan(before), block);
   waiting_bytes_ += bytes;
-  lmdb_.acknowledged(last);
   return true;
 }
 

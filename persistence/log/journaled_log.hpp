@@ -11,14 +11,19 @@
 /// Another thread can commit what waits (begin_flush) while further blocks are written. A
 /// write of the second kind first ends that flush.
 ///
+/// Other threads can also sync blocks (begin_write). Their records are in memory at once, so reads and flushes include them.
+///
 /// A read takes what waits from memory: those who follow the log closely cost no transaction.
 ///
 /// So epochs, truncations and installs are never in the journal, and cannot overtake records. What waits also goes to
 /// LMDB in an idle moment (write({}), which trim_pending() asks for), before a trim that reaches into it
 /// and when the object goes. Recovery: journal.hpp.
 
+#include <array>
+
 #include "persistence/log/journal.hpp"
 #include "persistence/log/lmdb_log.hpp"
+#include "persistence/store/background_sync.hpp"
 
 namespace troupe::persistence {
 
@@ -33,7 +38,7 @@ struct journaled_log_settings {
   bool mendable = false;  ///< as in lmdb_log_settings
 };
 
-class journaled_log : public log_store, public flushes_in_background {
+class journaled_log : public log_store, public flushes_in_background, public syncs_in_background {
  public:
   explicit journaled_log(journaled_log_settings, medium& = system_medium());
   ~journaled_log() override;
@@ -55,11 +60,22 @@ class journaled_log : public log_store, public flushes_in_background {
   std::shared_ptr<log_flush> begin_flush(when) override;
   void end_flush() override;
 
+  sync_job begin_write(std::span<const zab::persist_op>, std::size_t lane) override;
+  void end_write(std::size_t lane) override;
+
  private:
+  struct sync_lane {
+    /// Linux reports a failed write-back once to each open file. If two syncs shared one, either might miss the failure.
+    std::shared_ptr<file> descriptor;
+    std::uint64_t sequence = 0;  ///< of the block that waits for this lane's sync; 0: there is none
+    zxid_t last = 0;             ///< of that block
+  };
+
   void recover();
   /// Adds to what was read records that LMDB does not have yet.
   void read_waiting(zxid_t after, std::size_t max_bytes, zab::zab_peer::log_read_result&) const;
   bool has_room(std::size_t bytes, std::size_t block_bytes) const;
+  /// Without a sync. False: the operations need LMDB, and nothing was written.
   bool to_journal(std::span<const zab::persist_op>);
   void to_lmdb(std::span<const zab::persist_op>);
 
@@ -68,6 +84,7 @@ class journaled_log : public log_store, public flushes_in_background {
   std::filesystem::path file_;
   lmdb_log lmdb_;
   std::unique_ptr<journal> journal_;
+  std::array<sync_lane, sync_lanes> lanes_;
   log_records waiting_;  ///< in the journal, not in LMDB
   std::size_t waiting_bytes_ = 0;
   std::size_t flushing_records_ = 0;  ///< the first of `waiting_`, which the current flush commits

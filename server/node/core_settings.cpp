@@ -191,7 +191,8 @@ log_writer_settings log_writer_settings_of(const node_config& c, zab::instance_i
                         .is_archived = c.backup.on()},
           .disk = disk_budget_of(c),
           .chunk_bytes = c.chunk_bytes,
-          .scrub_bytes = c.scrub_bytes};
+          .scrub_bytes = c.scrub_bytes,
+          .slow_sync_us = c.slow_sync_us.value_or(zab::zab_settings{}.slow_sync_us)};
 }
 
 commit_settings commit_settings_of(const node_config& c, const zab::log_state& log,

@@ -6,6 +6,7 @@
 #include "actors/storage/checkpointer.hpp"
 #include "actors/storage/log_flusher.hpp"
 #include "actors/storage/log_reader.hpp"
+#include "actors/storage/log_syncer.hpp"
 #include "actors/watch_notifier_actor.hpp"
 #include "server/node/core_settings.hpp"
 
@@ -50,6 +51,8 @@ node_inboxes spawn_core(caf::actor_system& system, const node_config& config, pe
                                        std::move(storage.log), checkpoint);
   all.log_reader = spawn_blocking<log_reader>(system, how);
   all.log_flusher = spawn_blocking<log_flusher>(system, how, env, stats);
+  all.log_syncers.resize(persistence::sync_lanes);
+  for (auto& syncer : all.log_syncers) syncer = spawn_blocking<log_syncer>(system, how, env);
   const checkpointer_settings of_checkpointer{.chunk_bytes = config.chunk_bytes,
                                               .scrub_bytes = config.scrub_bytes,
                                               .memory_bytes = config.memory_bytes,
@@ -95,9 +98,10 @@ void connect_core(const node_inboxes& all, std::function<void(std::vector<audite
   resource_actor::connect(all.resources,
                           {all.supervisor, all.broadcast, all.commit, all.notifier, all.gateways_of_both_ports()});
   log_writer::connect(all.log_writer, {all.supervisor, all.commit, all.broadcast, all.checkpointer, all.resources,
-                                       all.log_reader, all.log_flusher});
+                                       all.log_reader, all.log_flusher, all.log_syncers});
   log_reader::connect(all.log_reader, {all.supervisor, all.log_writer});
   log_flusher::connect(all.log_flusher, {all.supervisor, all.log_writer});
+  for (const auto& syncer : all.log_syncers) log_syncer::connect(syncer, {all.supervisor, all.log_writer});
   checkpointer::connect(all.checkpointer, {all.supervisor, all.commit, all.broadcast, all.log_writer});
 }
 

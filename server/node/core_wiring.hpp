@@ -26,6 +26,7 @@ struct node_inboxes {
   log_writer_inbox log_writer;
   log_reader_inbox log_reader;
   log_flusher_inbox log_flusher;
+  std::vector<log_syncer_inbox> log_syncers;
   checkpointer_inbox checkpointer;
 
   supervisor_inbox supervisor;

@@ -368,6 +368,7 @@ class node_process {
 
     std::vector<caf::actor> supervised;
     for (const auto& one : all.gateways_of_both_ports()) supervised.push_back(one.actor());
+    for (const auto& one : all.log_syncers) supervised.push_back(one.actor());
     const std::vector<io::inbox<>> others{all.links,        all.election,   all.broadcast,   all.commit,
                                           all.tracker,      all.notifier,   all.resources,   all.log_writer,
                                           all.checkpointer, all.feed,       all.backup,      all.status,

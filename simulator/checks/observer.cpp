@@ -78,18 +78,39 @@ bool observer::image::begins_with(const image& o, zxid_t* differs) const {
   return true;
 }
 
-observer::image observer::before_newest(const node_view& v) {
-  if (v.newest.all) return *v.newest.all;
-  auto out = v.disk;
-  out.records.erase(out.records.upper_bound(v.newest.last), out.records.end());
+observer::image observer::before_newest(const node_view& v, zxid_t found_last) {
+  auto out = v.newest.all.value_or(v.disk);
+  // The writes that were not synced when the newest one began may be lost with it.
+  const auto last = std::min(std::max(found_last, v.newest.synced_last), v.newest.last);
+  out.records.erase(out.records.upper_bound(last), out.records.end());
   out.accepted = v.newest.accepted, out.current = v.newest.current;
   return out;
+}
+
+/// A crash may leave any number of the first writes in flight. Those that the start has found count as one interrupted write.
+void observer::merge_unsynced(const node& n, node_view& v, const zab::log_state& found) {
+  if (v.unsynced.empty()) return;
+  std::vector<zab::persist_op> all;
+  std::vector<zab::persist_op> survivors;
+  for (const auto& write : std::exchange(v.unsynced, {})) {
+    all.insert(all.end(), write.ops.begin(), write.ops.end());
+    if (write.last == found.last) survivors = all;
+  }
+  all.insert(all.end(), v.writing.begin(), v.writing.end());
+  auto with = v.disk;
+  for (const auto& op : all) apply(n, with, op);
+  const bool has_all =
+      with.last() == found.last && with.accepted == found.accepted_epoch && with.current == found.current_epoch;
+  world_.count(has_all ? "start with all unsynced writes" : "start without an unsynced write");
+  v.writing = std::move(has_all || survivors.empty() ? all : survivors);
 }
 
 void observer::on_boot(const node& n, persistence::log_store& log, zxid_t checkpoint) {
   auto& v = nodes_.at(n.id);
   image found;
   auto s = log.state();
+  const bool had_unsynced = !v.unsynced.empty();
+  merge_unsynced(n, v, s);
   found.base = s.base, found.accepted = s.accepted_epoch, found.current = s.current_epoch;
   auto damaged = [&] {
     try {
@@ -123,11 +144,13 @@ void observer::on_boot(const node& n, persistence::log_store& log, zxid_t checkp
   bool as_before = v.disk.same_as(found, &why);
   if (!as_before && !v.writing.empty() && with.same_as(found, &why_with)) {
     remember(v, v.writing);
+    // If the commit of this start is lost, the journal may have any number of those writes.
+    if (had_unsynced && !v.newest.all) v.newest.last = s.last;
   } else if (!as_before) {
     bool finished_install = v.installed && found.base == v.installed && found.records.empty() &&
                             found.accepted >= v.disk.accepted && found.current >= v.disk.current;
     // Damage may take the newest write and nothing else, and this in two cases only.
-    bool without_newest = v.damaged && v.newest.any && before_newest(v).same_as(found, &why_before);
+    bool without_newest = v.damaged && v.newest.any && before_newest(v, found.last()).same_as(found, &why_before);
     bool came_back = lost_commit && v.newest.all && found.accepted == v.disk.accepted &&
                      found.current == v.disk.current && found.last() > v.disk.last();
     if (finished_install) {
@@ -159,7 +182,8 @@ void observer::on_boot(const node& n, persistence::log_store& log, zxid_t checkp
 
 void observer::on_writing(const node& n, std::span<const zab::persist_op> ops) {
   nodes_.at(n.id).writing.assign(ops.begin(), ops.end());
-  auto last = nodes_.at(n.id).disk.last();
+  const auto& v = nodes_.at(n.id);
+  auto last = v.unsynced.empty() ? v.disk.last() : v.unsynced.back().last;
   for (const auto& op : ops) {
     if (const auto* truncation = std::get_if<zab::truncate_after>(&op)) last = truncation->last;
     if (const auto* reset = std::get_if<zab::reset_log>(&op)) last = reset->base;
@@ -188,14 +212,46 @@ log_records observer::history_up_to(zxid_t zxid) const {
 
 void observer::on_written(const node& n) {
   auto& v = nodes_.at(n.id);
-  auto ops = std::move(v.writing);
-  v.writing.clear();
-  if (!ops.empty()) remember(v, ops);
+  const auto ops = std::exchange(v.writing, {});
+  const auto covered = std::exchange(v.unsynced, {});
+  const auto synced_last = v.disk.last();
+  if (!covered.empty()) world_.count("write that covers unsynced ones");
+  for (const auto& write : covered) add_durable(n, v, write.ops, write.synced_last);
+  add_durable(n, v, ops, synced_last);
+  check_device(n, v);
+  check_records(n, v, ops);
+}
+
+void observer::on_unsynced(const node& n, std::size_t lane) {
+  auto& v = nodes_.at(n.id);
+  if (!v.unsynced.empty()) world_.count("overlapping syncs");
+  zxid_t last = 0;
+  for (const auto& op : v.writing)
+    for (const auto& record : std::get<zab::append_records>(op).records) last = record.zxid;
+  v.unsynced.push_back({lane, std::exchange(v.writing, {}), v.disk.last(), last});
+}
+
+void observer::on_synced(const node& n, std::size_t lane) {
+  auto& v = nodes_.at(n.id);
+  if (v.unsynced.empty() || v.unsynced.front().lane != lane) return;  // A later write has covered it.
+  const auto write = std::move(v.unsynced.front());
+  v.unsynced.erase(v.unsynced.begin());
+  add_durable(n, v, write.ops, write.synced_last);
+  check_device(n, v);
+  check_records(n, v, write.ops);
+}
+
+void observer::add_durable(const node& n, node_view& v, const std::vector<zab::persist_op>& ops, zxid_t synced_last) {
+  if (ops.empty()) return;
+  remember(v, ops);
+  v.newest.synced_last = synced_last;
   for (auto& op : ops) {
     apply(n, v.disk, op);
     if (auto* e = std::get_if<zab::set_current_epoch>(&op)) enter_epoch(n, v.disk, e->epoch);
   }
-  check_device(n, v);
+}
+
+void observer::check_records(const node& n, const node_view& v, const std::vector<zab::persist_op>& ops) {
   auto& device = n.on_disk.durable();
   for (auto& op : ops) {
     auto* a = std::get_if<zab::append_records>(&op);
@@ -214,7 +270,7 @@ void observer::on_written(const node& n) {
 void observer::check_device(const node& n, const node_view& v) {
   auto& device = n.on_disk.durable();
   auto& s = device.state();
-  if (s.last != v.disk.last())
+  if (s.last != v.disk.last() && std::ranges::count(v.unsynced, s.last, &unsynced_write::last) == 0)
     breach("durable_image", n, "its log ends at " + z(v.disk.last()) + ", on the device at " + z(s.last));
   if (s.accepted_epoch != v.disk.accepted || s.current_epoch != v.disk.current)
     breach("durable_image", n,
@@ -230,7 +286,9 @@ void observer::remember(node_view& v, const std::vector<zab::persist_op>& ops) {
     return std::holds_alternative<zab::truncate_after>(op) || std::holds_alternative<zab::reset_log>(op);
   };
   auto appends = [](auto& op) { return std::holds_alternative<zab::append_records>(op); };
-  v.newest = {true, std::all_of(ops.begin(), ops.end(), appends), v.disk.last(), v.disk.accepted, v.disk.current, {}};
+  v.newest = {
+      true, std::all_of(ops.begin(), ops.end(), appends), v.disk.last(), v.disk.last(), v.disk.accepted, v.disk.current,
+      {}};
   if (std::any_of(ops.begin(), ops.end(), drops)) v.newest.all = v.disk;
 }
 
@@ -358,6 +416,7 @@ void observer::on_copy_put_back(node_id id) {
   on_wipe(id);
   auto& v = nodes_.at(id);
   v.disk = copies_.at(id).disk;
+  v.unsynced = copies_.at(id).unsynced;
   v.installed = copies_.at(id).installed;
 }
 
@@ -514,7 +573,7 @@ void observer::after_step(const node& n, std::size_t part) {
     check_decision(n, v);
     check_accusations(n, v);
     check_queue(n, "followers", n.zab->pending());
-  } else if (part == part_log || part == part_state || part == part_flusher) {
+  } else if (is_of_disk(part) && part != part_reader) {
     check_failed_writes(n, v);
     if (v.writing.empty() && n.dying.empty()) check_device(n, v);
   }

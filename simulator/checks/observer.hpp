@@ -33,6 +33,8 @@ class observer {
   void on_boot(const node&, persistence::log_store&, zxid_t checkpoint);
   void on_writing(const node&, std::span<const zab::persist_op>);  ///< is about to
   void on_written(const node&);                                    ///< the same, now on disk
+  void on_unsynced(const node&, std::size_t lane);                 ///< the same, but another thread will sync it
+  void on_synced(const node&, std::size_t lane);
   void on_checkpoint(const node&, zxid_t, bool installed);
   /// Runs what a store of this node was asked for; a storage_error that comes of it may stop the node (on_fatal).
   template <class F>
@@ -95,13 +97,21 @@ class observer {
     bool any = false;         ///< since the disk was new
     bool in_journal = false;  ///< it may be the last block there: appends only, and no start since then
     zxid_t last = 0;          ///< of the log, before
+    zxid_t synced_last = 0;   ///< of the records that were synced when it began; it proves nothing about later ones
     epoch_t accepted = 0, current = 0;
     std::optional<image> all;  ///< all that was there before, if records were dropped
+  };
+  struct unsynced_write {
+    std::size_t lane;
+    std::vector<zab::persist_op> ops;
+    zxid_t synced_last;  ///< as in last_write
+    zxid_t last;
   };
   struct node_view {
     image disk;
     last_write newest;
-    image before_wipe;  ///< what it had acknowledged: the others hold it to that
+    image before_wipe;                     ///< what it had acknowledged: the others hold it to that
+    std::vector<unsynced_write> unsynced;  ///< oldest first; they come after `disk` and before `writing`
     std::vector<zab::persist_op> writing;
     bool damaged = false, power_lost = false, latent_rot = false;
     bool spoiled = false;                        ///< damage hit its disk, and no start has found it whole since
@@ -142,7 +152,10 @@ class observer {
   void choose(const node&, epoch_t, epoch_history&);
   void extends(const node&, epoch_t later, epoch_t earlier);
   void check_device(const node&, const node_view&);
-  static image before_newest(const node_view&);
+  void add_durable(const node&, node_view&, const std::vector<zab::persist_op>&, zxid_t synced_last);
+  void check_records(const node&, const node_view&, const std::vector<zab::persist_op>&);
+  void merge_unsynced(const node&, node_view&, const zab::log_state& found);
+  static image before_newest(const node_view&, zxid_t found_last);
   static void remember(node_view&, const std::vector<zab::persist_op>&);
   bool may_decide_alone(node_id) const;
   std::size_t position_after(zxid_t) const;

@@ -24,7 +24,8 @@ T number_at(std::string_view bytes, std::size_t at) {
 /// Empty if that block is not at `position`.
 std::string intact_block(const sim_file& file, std::size_t position, std::uint64_t id, std::uint64_t sequence) {
   const auto head = file.durable(journal::header_bytes, position);
-  if (number_at<std::uint64_t>(head, 8) != id || number_at<std::uint64_t>(head, 16) != sequence) return {};
+  if (number_at<std::uint64_t>(head, 8) != id) return {};
+  if ((number_at<std::uint64_t>(head, 16) & journal::sequence_mask) != sequence) return {};
   const auto size = journal::header_bytes + number_at<std::uint32_t>(head, 4);
   auto block = file.durable(size, position);
   if (block.size() < size ||

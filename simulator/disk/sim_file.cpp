@@ -52,6 +52,7 @@ void sim_file::sync() {
 }
 
 void sim_file::failed_sync(const disk::draw& chance) {
+  ++failed_syncs_;
   for (auto s = unsynced_.begin(); s != unsynced_.end();) {
     auto written = !s->second.clean && chance() % 2;
     s->second.clean = true, s->second.between.clear();

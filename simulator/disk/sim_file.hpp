@@ -31,6 +31,7 @@ class sim_file {
   void sync();
   /// The device refused: each sector is on it or not, and the kernel takes all of them for clean.
   void failed_sync(const disk::draw&);
+  std::uint64_t failed_syncs() const { return failed_syncs_; }
   void sync_name() { named_ = true; }
 
   // ---- crash
@@ -63,6 +64,7 @@ class sim_file {
   std::size_t durable_size_ = 0;
   std::optional<std::string> former_;  ///< what is on the device until an emptied file is synced
   bool named_ = false;
+  std::uint64_t failed_syncs_ = 0;
 };
 
 }  // namespace troupe::sim

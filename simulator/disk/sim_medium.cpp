@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <set>
+#include <utility>
 
 #include "persistence/store/file_io.hpp"
 #include "simulator/disk/disk_state.hpp"
@@ -43,7 +44,7 @@ void rename_within(Entries& entries, const std::string& from, const std::string&
 class open_file : public persistence::file {
  public:
   open_file(state& d, sim_file& f, std::filesystem::path name)
-      : disk_(d), incarnation_(d.incarnation), file_(f), name_(std::move(name)) {}
+      : disk_(d), incarnation_(d.incarnation), file_(f), name_(std::move(name)), reported_failures_(f.failed_syncs()) {}
 
   std::size_t size() const override {
     disk_.require(incarnation_);
@@ -78,11 +79,13 @@ class open_file : public persistence::file {
     disk_.require(incarnation_);
     auto v = disk_.next(state::op::sync);
     if (v.crash) disk_.crash_now();
-    if (v.error) {
+    if (v.error)
       file_.failed_sync(disk_.chance);
-      fail_file(name_, "sync", v.error);
-    }
-    file_.sync();
+    else
+      file_.sync();
+    // As Linux does, each open file reports a failure once, whichever sync has met it.
+    if (std::exchange(reported_failures_, file_.failed_syncs()) != file_.failed_syncs())
+      fail_file(name_, "sync", v.error ? v.error : EIO);
   }
 
  private:
@@ -97,6 +100,7 @@ class open_file : public persistence::file {
   std::uint64_t incarnation_;
   sim_file& file_;
   std::filesystem::path name_;
+  std::uint64_t reported_failures_;
 };
 
 class cursor : public persistence::table_cursor {

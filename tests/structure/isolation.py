@@ -17,6 +17,7 @@ ACTORS = {
     "actors/memory/resource_actor": "resource_stats",
     "actors/storage/log_writer": "log_writer_stats",
     "actors/storage/log_reader": None,
+    "actors/storage/log_syncer": None,
     "actors/storage/log_flusher": "log_flusher_stats",
     "actors/storage/checkpointer": "checkpointer_stats",
     "actors/peer/": "link_stats",

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <caf/actor_system_config.hpp>
 
+#include "cluster/zab/batch_pacing.hpp"
 #include "server/node/core_settings.hpp"
 #include "simulator/disk/memory_store.hpp"
 #include "tests/actors/stand_in.hpp"
@@ -317,6 +318,91 @@ TEST_CASE("a node that gives up its data stops only after its earlier writes and
   f.self->send(f.writer, box(msg::give_up_data{.reason = {.why = "a test"}, .members = others, .resyncs = true}));
   f.self->receive(unbox([](boxed<msg::fatal>& m) { CHECK(m->why == "a test"); }));
   CHECK(f.files.writes == std::vector<std::string>{"epoch", "7", "resync"});
+}
+
+struct log_with_lanes : memory_log, persistence::syncs_in_background {
+  sync_job begin_write(std::span<const zab::persist_op> ops, std::size_t) override {
+    write(ops);
+    return [] {};
+  }
+  void end_write(std::size_t) override {}
+};
+
+/// The test stands for the broadcast actor and the log syncers. Every disk counts as slow.
+struct overlapping_writer_fixture {
+  overlapping_writer_fixture() {
+    node_config c;
+    c.min_free_bytes = min_free_bytes;
+    c.slow_sync_us = 0;
+    const stand_in test(self);
+    log_writer_recipients to{test, {}, test, {}, {}, {}, {}};
+    to.log_syncers.assign(persistence::sync_lanes, to_syncer(test));
+    writer = spawn_for<log_writer>(to, system, log_writer_settings_of(c, 0), env, files, &files, stats, stats.events,
+                                   std::make_unique<log_with_lanes>(), 0);
+    persist({zab::set_accepted_epoch{1}, zab::set_current_epoch{1}});
+    REQUIRE(next() == "durable 1");
+  }
+  ~overlapping_writer_fixture() {
+    caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
+    self->wait_for(writer);
+  }
+  static log_syncer_inbox to_syncer(const stand_in& test) { return test; }
+  void set_level(level_t level) { self->send(writer, box(msg::ensemble_level{level})); }
+  void persist(std::vector<zab::persist_op> ops) { self->send(writer, box(msg::persist{++token, std::move(ops)})); }
+  void append(std::int64_t count = 1) {
+    zab::append_records batch;
+    while (std::ssize(batch.records) < count)
+      batch.records.push_back({make_zxid(1, ++counter), shared_bytes::copy_of("payload")});
+    persist({std::move(batch)});
+  }
+  void end_sync(std::size_t lane) { self->send(writer, box(msg::sync_over{lane, 0})); }
+  std::string next() {
+    std::string text;
+    self->receive(unbox([&](boxed<msg::durable>& m) { text = "durable " + std::to_string(m->token); },
+                        [&](boxed<msg::run_sync>& m) { text = "lane " + std::to_string(m->lane); },
+                        [&](boxed<msg::fatal>& m) { text = m->why; }));
+    return text;
+  }
+
+  std::uint64_t token = 0;
+  std::uint32_t counter = 0;
+  stopped_clocks env;
+  no_files files;
+  node_stats stats;
+  caf::actor_system_config config;
+  caf::actor_system system{config};
+  io::scoped_actor self{system};
+  caf::actor writer;
+};
+
+TEST_CASE_FIXTURE(overlapping_writer_fixture, "only small appends overlap, and only from their feature level on") {
+  set_level(base_level);
+  append();
+  CHECK(next() == "durable 2");
+  set_level(overlapping_syncs_level);
+  append(zab::batch_pacing::large_batch);
+  CHECK(next() == "durable 3");
+  append(zab::batch_pacing::large_batch - 1);
+  CHECK(next() == "lane 0");
+}
+
+TEST_CASE_FIXTURE(overlapping_writer_fixture, "writes are acknowledged in their order, however their syncs end") {
+  set_level(overlapping_syncs_level);
+  for (std::size_t lane = 0; lane < persistence::sync_lanes; ++lane) {
+    append();
+    REQUIRE(next() == "lane " + std::to_string(lane));
+  }
+  append();  // It waits for a lane.
+  end_sync(3);
+  end_sync(1);
+  end_sync(0);
+  REQUIRE(next() == "durable 2");
+  REQUIRE(next() == "durable 3");
+  REQUIRE(next() == "lane 0");
+  persist({zab::set_accepted_epoch{2}});
+  end_sync(0);
+  end_sync(2);
+  for (int each = 4; each <= 7; ++each) REQUIRE(next() == "durable " + std::to_string(each));
 }
 
 }  // namespace
