@@ -64,9 +64,10 @@ const table<backup_config>& backup_keys() {
       {"archive-every", &c::log_every_ms, duration{100, ten_years_ms}, 5 * second_ms,
        "Interval at which the transaction log is archived."},
       {"keep", &c::keep, integer{1, trillion}, 7,
-       "Number of newest base backups to retain, each with its archived log. Without `every-transactions`, the first "
-       "backup of each of the last `keep` periods of `every` is also retained, so that unscheduled backups do not "
-       "displace scheduled ones. The repository then holds up to twice `keep` backups."},
+       "Number of newest base backups to retain, each with its archived log. Troupe also retains one backup from "
+       "each of the last `keep` intervals of `every`, so that unscheduled backups do not displace scheduled ones. The "
+       "repository can therefore hold twice `keep` backups. If `every-transactions` is set, Troupe does not retain "
+       "these additional backups."},
       {"keep-for", &c::keep_for_ms, duration{0, ten_years_ms}, 0,
        "Base backups younger than this are also retained, each with its archived log."},
       {"verify-every", &c::verify_every_ms, duration{second_ms, ten_years_ms}, day_ms,

@@ -25,7 +25,7 @@ modes (default: closed- or open-loop load):
   --wait-read PATH     try until PATH can be read (give up after --seconds)
   --directory N        make N nodes in one directory, list it, delete them (with --take: the first half by troupe.queue-take)
   --ephemerals N       one session makes N ephemeral nodes in one directory, and closes
-  --workload NAME      an application of docs/benchmarks.md, at --scale F (1), on an empty server (with --clean-up: empties it again)
+  --workload NAME      an application of tests/bench/results.md, at --scale F (1), on an empty server (with --clean-up: empties it again)
 options (defaults):
   --clients N (32)  --depth N (1)  --size BYTES (100)  --keys N (10000)  --seconds S (10)  --warmup S (3)
   --mix create=P,set=P,get=P,children=P,exists=P,sync=P,delete=P  percent, together 100 (get=100)

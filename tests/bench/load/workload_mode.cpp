@@ -1,4 +1,4 @@
-/// --workload: models of what applications do with ZooKeeper. docs/benchmarks.md describes each.
+/// --workload: models of what applications do with ZooKeeper. tests/bench/results.md describes each.
 
 #include <functional>
 #include <map>
