@@ -103,6 +103,7 @@ void admin_handler::print_and_close(connection& conn, const admin::four_letter_w
 
 void admin_handler::send_and_close(connection& conn, std::string text) {
   conn.out.tail() = std::move(text);
+  conn.has_unflushed_reply = true;
   connections_.close_after_flush(conn);
 }
 

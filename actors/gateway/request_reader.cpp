@@ -43,6 +43,8 @@ request_reader::request_reader(port_context& port, flow_control& flow, request_b
       scratch_(std::make_unique_for_overwrite<char[]>(scratch_size)) {}
 
 void request_reader::receive(connection& conn) {
+  // A client such as `nc -N` shuts its side down and waits for the answer. Reading that end would discard a postponed flush.
+  if (conn.state == phase::closing) return connections_.update_events(conn);
   if (conn.share.is_queued && conn.state <= phase::open) return pause(conn);  // its buffered requests go first
   const auto size = conn.receive(scratch_.get(), read_size(conn));
   if (size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;

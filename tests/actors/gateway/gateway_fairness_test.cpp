@@ -125,6 +125,31 @@ TEST_CASE(
   CHECK(static_cast<std::size_t>(std::ranges::count(received, event)) == watcher_count - 1);
 }
 
+TEST_CASE("a client that has shut its side down gets its last output, also if that waits for a later turn") {
+  constexpr std::size_t client_count = 300;
+  gateway::options options;
+  options.max_connections_per_address = 0;
+  shared_gateway f(options);
+  std::vector<unique_fd> clients;
+  clients.reserve(client_count);
+  for (std::size_t i = 0; i < client_count; ++i) clients.push_back(f.open());
+  const auto output = frame(std::string(15'000, 'e'));
+  delivery_batch batch{output, {}};
+  for (const auto id : f.log.ids)
+    batch.items.push_back({.conn = id, .size = static_cast<std::uint32_t>(output.size())});
+  batch.items.back().close = true;
+
+  caf::anon_send(f.gate, box(std::move(batch)));
+  f.loop.turn();
+  std::string received;
+  read_available(clients.back().get(), received);
+  REQUIRE(received.empty());
+  REQUIRE(::shutdown(clients.back().get(), SHUT_WR) == 0);
+  f.settle();
+  CHECK(!read_available(clients.back().get(), received));
+  CHECK(received.size() == output.size());
+}
+
 TEST_CASE("queued connections get equal cost, whatever the size of their replies") {
   turn_scheduler turns;
   std::map<conn_id, gateway::turn_share> shares;
