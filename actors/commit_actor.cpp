@@ -487,6 +487,9 @@ void commit_actor::report_clients_ahead() {
         fmt::format("was refused: its client at {} has seen zxid {}, but the data of this node ends at {}",
                     client.address, to_hex(client.seen_zxid), to_hex(processor_.database().zxid())));
   }
+  // A client logs in only after it has connected. On a node that demands a login, an anonymous client must not be able to
+  // degrade the status, so the finding needs ports that admit no client without a certificate.
+  if (!settings_.processor.enforced_schemes.empty() && !settings_.processor.demands_certificates) return;
   stats_.last_client_ahead.set(effects_.clients_ahead.back());
   stats_.clients_ahead += effects_.clients_ahead.size();
 }
