@@ -408,6 +408,18 @@ class Resources(FindingTest):
             pass
         self.wait_until_gone("client-ahead")
 
+    def test_a_client_that_has_not_logged_in_cannot_degrade_the_status(self):
+        e = self.start(1, enforce_auth_schemes='["digest"]')
+        with raw_client.RawClient(e.address(1)) as ahead:
+            ahead.send_frame(raw_client.connect_request(session=0xabc, last_zxid=1 << 40))
+            ahead.receive_frame()
+        self.wait_for(lambda: "has seen zxid 0x10000000000" in e.tool("why", "0xabc", self.place), "troupe why has the client")
+        # A report that has the new znode is newer than the connection.
+        znodes = self.status()["nodes"][0]["znodes"]
+        self.client(auth_data=[("digest", "ann:apple")]).create("/later")
+        self.wait_for(lambda: self.status()["nodes"][0]["znodes"] > znodes, "the node has made a new report")
+        self.assertIsNone(self.find("client-ahead"))
+
     def test_a_certificate_that_expires_soon_is_renewed_and_status_works_over_tls(self):
         certificates = self.dir / "certs"
         harness.run("certs", "--dir=%s" % certificates, "--days=5", "127.0.0.1")
