@@ -1,5 +1,6 @@
 """The console's editor, search and login in a browser: what a person has typed is neither lost nor altered."""
 
+import browser
 import console
 import harness
 from kazoo.security import make_digest_acl
@@ -99,6 +100,17 @@ class Editing(console.ConsoleTest):
         self.see("Delete", "dialog")
         self.page.run("history.back()")
         self.see("old", "#znode .data")
+        self.wait_for_no_dialog()
+
+    def test_escape_keeps_the_changes_when_the_focus_has_left_the_dialog(self):
+        self.open_znode(b"old")
+        self.page.click("Edit")
+        self.write("typed")
+        self.page.run("document.activeElement.blur()")  # as during a save, which disables the button that has the focus
+        self.page.press(browser.ESCAPE * 3)
+        self.see("There are unsaved changes", "dialog")
+        self.write("old")
+        self.page.press(browser.ESCAPE)
         self.wait_for_no_dialog()
 
     def test_a_reload_asks_only_if_there_are_changes(self):

@@ -92,9 +92,13 @@ export function changeDialog(title, content, actions, submit, isChanged) {
     update(problem, notice("warning", "There are unsaved changes. Choose Cancel to discard them."));
   };
   // Browsers let a page refuse the event `cancel` only once, so this handles the key itself.
-  const dialog = openDialog(title, { class: "large", keydown: (event) => event.key === "Escape" && stay(event), leave: stay }, form);
+  // It listens at the window, because the focus leaves the dialog during a save, and after Tab on the last button.
+  const stayOnEscape = (event) => event.key === "Escape" && stay(event);
+  const dialog = openDialog(title, { class: "large", leave: stay }, form);
+  addEventListener("keydown", stayOnEscape);
   addEventListener("beforeunload", stay);
   return new Promise((resolve) => dialog.addEventListener("close", () => {
+    removeEventListener("keydown", stayOnEscape);
     removeEventListener("beforeunload", stay);
     resolve(dialog.returnValue === "done");
   }));
