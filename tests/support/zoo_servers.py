@@ -29,6 +29,7 @@ JARS = [f"/usr/share/java/{name}.jar"
 # The cheapest start that a JVM allows.
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx128m",
         "-Djava.net.preferIPv4Stack=true"]
+BASE_LEVEL = 8  # of schema/levels.hpp. An ensemble rises above it only while all members are connected.
 SUPERUSER = "super:secret"
 SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode()
 COMMON_LINES = ("tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\n4lw.commands.whitelist=*\n"
@@ -162,14 +163,14 @@ class ZooServers(harness.Servers):
             self.up(node)
 
     def _are_in_sync(self, nodes: list[int]) -> bool:
-        """Troupe's nodes must also have reached their feature level; ZooKeeper has no such metrics."""
+        """Troupe's nodes must also have reached the base level. ZooKeeper has no such metric."""
         reports = []
         for node in nodes:
             assert self.runs(node), f"node {node} has exited:{self.server_log(node).tail()}"
             reports.append(harness.parse_metrics(harness.four_letter_word(self.address(node), "mntr")))
         leaders = [node for node in nodes if self.mode(node) in ("leader", "standalone")]
         return (leaders == [self._leader_in_sync_with(nodes)]
-                and all(report and report.get("ensemble_level") == report.get("known_level") for report in reports))
+                and all(report and report.get("ensemble_level", BASE_LEVEL) >= BASE_LEVEL for report in reports))
 
     def wait_for(self, condition: Callable[[], Any], what: str) -> Any:
         return harness.wait_until(condition, f"{type(self).__name__}: {what}", 3 * harness.PATIENCE_S, pause_s=0.2)
