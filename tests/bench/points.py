@@ -1,8 +1,8 @@
-"""What `./dev bench` measures. Each point is a function that is back with rows: name -> (unit, what each side has run).
+"""What `./dev bench` measures. Each point is a function that returns rows: name -> (unit, what each side has run).
 
 A run is a dictionary: `value` in the row's unit, and what is known of `p50`, `p99` (us), `cpu` (seconds of all servers for 100,000
-operations), `mb` (resident, all servers) and `others` (the part of the machine that neither servers nor clients used). The sides are Troupe and ZooKeeper, Troupe alone, or for growth the whole size and its
-tenth."""
+operations), `mb` (resident, all servers) and `others` (the part of the machine that neither servers nor clients used).
+The sides are Troupe and ZooKeeper, Troupe alone, or for growth the whole size and its tenth."""
 import concurrent.futures
 import functools
 import os
