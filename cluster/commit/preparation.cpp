@@ -256,7 +256,7 @@ void preparation::expire(session_id session, std::int64_t now_ms, std::vector<pr
 }
 
 void preparation::raise_level(std::int64_t now_ms, std::vector<prepared>& out) {
-  if (allowed_level <= pending_.level()) return;
+  if (is_held_ || allowed_level <= pending_.level()) return;
   txn_.clear();
   pending_.begin();
   pending_.raise_level(allowed_level);

@@ -14,8 +14,8 @@ struct held_ensemble {
   ensemble e{2, {.operator_tokens = {"token"}}};
   client c{e, 2};
 
-  held_ensemble() {
-    e.allow_level(known_level);
+  explicit held_ensemble(level_t level = known_level) {
+    e.allow_level(level);
     c.connect().call(op::create, create_body("/lock", "", 1));
   }
   commit::way_back_answer order(commit::way_back_order given, const char* token = "token") {
@@ -77,6 +77,16 @@ TEST_CASE_FIXTURE(held_ensemble, "during a hold no session begins or expires, al
   CHECK(stranger.ended());
   CHECK_FALSE(stranger.take().has_value());
   CHECK(e.db().zxid() == held.changed);
+}
+
+TEST_CASE("the feature level does not rise during a hold, but right after the cancel") {
+  held_ensemble at_base(base_level);
+  const auto held = at_base.hold();
+  at_base.e.allow_level(known_level);
+  at_base.e.commit();
+  CHECK(at_base.e.db().zxid() == held.changed);
+  at_base.end(order_kind::cancel, held.changed);
+  CHECK(at_base.e.db().level() == known_level);
 }
 
 TEST_CASE_FIXTURE(held_ensemble, "a client that closes its session during a hold does not wait") {
