@@ -10,7 +10,9 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2] / "build/applications"
 SOURCES = pathlib.Path(__file__).resolve().parents[1] / "applications/programs"
-BUILD_CLASSPATH = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath"
+BUILD_CLASSPATH = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"
+# Some applications run on Debian's JDK, which is older than the compiler in PATH.
+JAVAC = ("javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "--release=17")
 # Many POMs name further repositories, which Maven would ask for whatever Maven Central lacks.
 ONLY_CENTRAL = """<settings><mirrors><mirror>
 <id>only-central</id><mirrorOf>*,!central</mirrorOf><url>file:///nonexistent</url><blocked>true</blocked>
@@ -72,9 +74,8 @@ def zookeeper(version, *more):
 def javac(classpath, *sources):
     """The class path, with the classes of these files of the folder `programs` before it."""
     files = [SOURCES / source for source in sources]
-    folder = _once("classes", (classpath, [file.read_text() for file in files]),
-                   lambda folder: _run("javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-d", folder, *files,
-                                       env=dict(os.environ, CLASSPATH=classpath)))
+    folder = _once("classes", (JAVAC, classpath, [file.read_text() for file in files]),
+                   lambda folder: _run(*JAVAC, "-d", folder, *files, env=dict(os.environ, CLASSPATH=classpath)))
     return f"{folder}:{classpath}"
 
 

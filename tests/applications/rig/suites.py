@@ -18,10 +18,11 @@ import zipfile
 import harness
 import packages
 import servers
-from application import JAVA, LOG4J
+from application import DEBIAN_JAVA, JAVA_FLAGS, LOG4J
 from results import FAILED, SURVIVED, Attempt
 
 JUNIT = ("org.junit.jupiter:junit-jupiter:5.14.2", "org.junit.platform:junit-platform-launcher:1.14.2")
+JAVA = (DEBIAN_JAVA, *JAVA_FLAGS)  # Both suites are written for Mockito 4, which does not support Java 25.
 SHIM = ("shim/RunTests.java", "shim/ExternalServer.java")
 CURATOR_VERSION = "5.9.0"
 CURATOR_CLASSES_WITHOUT_TESTS = (".TestEventOrdering", ".TestInterProcessMutexBase", ".TestCleanState", ".TestQueueItem")

@@ -7,6 +7,7 @@ from client_library import ClientLibrary
 
 class Scenario(ClientLibrary):
     version = servers.ZOOKEEPER_VERSION
+    supports_java_25 = True
 
     def install(self):
         self.classpath = packages.javac(servers.zookeeper_classpath(), "Driver.java", "JavaClient.java")

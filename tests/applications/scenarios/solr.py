@@ -21,6 +21,7 @@ CONFIGSET = {
 
 class Scenario(Application):
     version = "9.10.1"
+    supports_java_25 = True
     work_znodes = r"/aliases\.json"
 
     def install(self):
