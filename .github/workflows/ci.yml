@@ -32,6 +32,10 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: tests/applications/programs/go-client/go.mod
+          cache: false
       - name: Compare the tag with the version
         if: github.ref_type == 'tag'
         run: |

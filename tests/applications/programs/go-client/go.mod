@@ -1,5 +1,5 @@
 module go-client
 
-go 1.22
+go 1.27
 
 require github.com/go-zookeeper/zk v1.0.4
