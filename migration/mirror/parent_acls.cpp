@@ -24,7 +24,8 @@ bool copies_parent_acl(const commit::operation& part) {
 std::string encoded_acl(const zk::acl_list& acl) {
   std::string bytes;
   jute::writer out(bytes);
-  zk::write(out, acl.empty() ? zk::acl_list{{zk::perm::all, {"world", "anyone"}}} : acl);
+  const zk::acl_list open{{zk::perm::all, {"world", "anyone"}}};
+  zk::write(out, acl.empty() ? open : acl);
   return bytes;
 }
 

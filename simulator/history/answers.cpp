@@ -40,7 +40,8 @@ zk::acl_list shown(const model::node& n, const caller& who) {
 }
 
 zk::acl_list spelt_out(const zk::acl_list& l) {
-  return l.empty() ? zk::acl_list{{zk::perm::all, {"world", "anyone"}}} : l;
+  if (l.empty()) return {{zk::perm::all, {"world", "anyone"}}};
+  return l;
 }
 
 /// Refusals that tell of limits and not of the tree: nothing can be claimed about them.

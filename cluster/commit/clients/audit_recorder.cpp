@@ -24,8 +24,8 @@ audited audit_entry_of(const operation& request, std::string_view path) {
   audited entry{.operation = audit_name(request.op), .path = std::string(path)};
   const auto type = static_cast<std::size_t>(request.flags);
   if (entry.operation == "create" && type < znode_types.size()) entry.znode_type = znode_types[type];
-  if (request.op == zk::op::set_acl)
-    entry.acl = request.open_acl ? zk::acl_list{{zk::perm::all, {"world", "anyone"}}} : request.acl;
+  if (request.op == zk::op::set_acl) entry.acl = request.acl;
+  if (request.op == zk::op::set_acl && request.open_acl) entry.acl = zk::acl_list{{zk::perm::all, {"world", "anyone"}}};
   return entry;
 }
 

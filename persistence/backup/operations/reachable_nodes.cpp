@@ -83,7 +83,8 @@ void reachable_nodes::leave_out(node_id id) {
 }
 
 bool reachable_nodes::still_answers(node_id id) {
-  return found_.find(id) != nullptr && channel_.exchange({{found_.addresses.at(id), {.to = id}}}).front().state;
+  if (found_.find(id) == nullptr) return false;
+  return channel_.exchange({{found_.addresses.at(id), {.to = id}}}).front().state.has_value();
 }
 
 orders::order reachable_nodes::order_for(node_id id, orders::order given) const {

@@ -194,7 +194,8 @@ TEST_CASE(
 TEST_CASE("a copy from the time when a node was the only voter is set aside, while a voter that lags only catches up") {
   for (const bool was_alone : {true, false}) {
     CAPTURE(was_alone);
-    const auto list = was_alone ? std::vector<member>{{1}} : std::vector<member>{{1}, {2}};
+    std::vector<member> list{{1}};
+    if (!was_alone) list.push_back({2});
     node behind(1, 1, log_with(founding(list, older_ensemble)));
     behind.link(2);
     behind.hear(2, 0, introduction{grown(older_ensemble)});
