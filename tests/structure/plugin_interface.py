@@ -24,12 +24,12 @@ def virtual_members():
             yield " ".join(member.split())
 
 
-def sizes(compiler):
+def sizes(compiler, standard="c++20"):
     """As GCC lays them out. Of what the headers include, only ACLs pass."""
     with tempfile.TemporaryDirectory() as directory:
         source, out = pathlib.Path(directory, "source.cpp"), pathlib.Path(directory, "classes")
         source.write_text("".join('#include "%s"\n' % h for h in HEADERS))
-        subprocess.run([compiler, "-std=c++20", "-fsyntax-only", "-fdump-lang-class=%s" % out, "-I%s" % TREE, str(source)], check=True)
+        subprocess.run([compiler, "-std=" + standard, "-fsyntax-only", "-fdump-lang-class=%s" % out, "-I%s" % TREE, str(source)], check=True)
         for name, size in re.findall(r"^Class (troupe::(?!jute|tree|zk::stat)[\w:]+)\n +size=(\d+)", out.read_text(), re.M):
             yield "%s: %s bytes" % (name, size)
 
@@ -43,9 +43,9 @@ def check_text(compiler):
         return done.stdout.splitlines()[-1]
 
     usual = text()
-    for flag in "-D_GLIBCXX_DEBUG", "-fno-exceptions", "-std=c++23", "-D_GLIBCXX_USE_CXX11_ABI=0":
+    for flag in "-D_GLIBCXX_DEBUG", "-fno-exceptions", "-D_GLIBCXX_USE_CXX11_ABI=0":
         assert text(flag) != usual, "a plug-in built with %s is taken for one that fits: %s" % (flag, usual)
-    for flag in "-O3", "-g", "-DNDEBUG", "-fPIC":
+    for flag in "-O3", "-g", "-DNDEBUG", "-fPIC", "-std=c++23":
         assert text(flag) == usual, "a plug-in built with %s is refused" % flag
 
 
@@ -81,6 +81,7 @@ def main():
     if now != known:
         changes = ["- " + l for l in known if l not in now] + ["+ " + l for l in now if l not in known]
         sys.exit("%s\nThe interface of plug-ins is another one. %s" % ("\n".join(changes) or "another order", __doc__))
+    assert sorted(sizes(sys.argv[1], "c++23")) == sorted(sizes(sys.argv[1])), "a node in C++23 has other classes than a plug-in in C++20"
     check_text(sys.argv[1])
 
 
