@@ -99,11 +99,13 @@ install_from_conda() {
   [ -x "$prefix/bin/$2" ]
 }
 
-# Without --fresh, CMake forgets a preset's variables when the preset names another compiler.
+# Without --fresh, CMake forgets a preset's variables when the preset names another compiler, and ignores a change of CXX.
 configure() {
-  [ "build/$1/build.ninja" -nt CMakePresets.json ] && return
+  local chosen=build/$1/chosen-compiler
+  [ "build/$1/build.ninja" -nt CMakePresets.json ] && [ "$(cat "$chosen" 2> /dev/null)" = "${CXX-}" ] && return
   require_versions installed_version
   cmake --fresh --preset "$1"
+  echo "${CXX-}" > "$chosen"
 }
 
 # Compilers run about a tenth faster in a virtual machine if their heap has huge pages.

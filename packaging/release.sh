@@ -43,6 +43,8 @@ install_for_parts() {
   ! has_part image || needed+=(buildah "${image_packages[@]}")
   ! has_part arm64 || needed+=(g++-aarch64-linux-gnu)
   install_packages "${needed[@]}"
+  # The packages run with Debian's libstdc++, which lacks symbols that a newer compiler in PATH would use.
+  export CXX=/usr/bin/g++
   ! has_part chart || require_from_conda helm helm kubernetes-helm
 }
 
