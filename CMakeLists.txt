@@ -1,9 +1,11 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(troupe VERSION 0.11.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+# The installed headers stay within C++20, because the programs and plug-ins of users are compiled with it.
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Troupe has no modules, and the scan would turn off unity builds.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -29,9 +31,8 @@ include(cmake/sanitizers.cmake)
 include(cmake/ccache.cmake)
 include(cmake/warnings_as_errors.cmake)
 
-# By pkg-config: the CMake package of Debian 12 asks for a libatomic that Debian does not install for g++.
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(capnp REQUIRED IMPORTED_TARGET GLOBAL capnp capnp-json)
+include(cmake/capnp.cmake)
 find_package(OpenSSL REQUIRED)
 find_package(Threads REQUIRED)
 

@@ -63,7 +63,9 @@ configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/troupeConfig.cmake.in 
                               INSTALL_DESTINATION ${package_dir})
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/troupeConfig.cmake ${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake
-              ${PROJECT_SOURCE_DIR}/cmake/caf.cmake ${PROJECT_SOURCE_DIR}/cmake/plugin.cmake DESTINATION ${package_dir} COMPONENT dev)
+              ${PROJECT_SOURCE_DIR}/cmake/caf.cmake ${PROJECT_SOURCE_DIR}/cmake/capnp.cmake ${PROJECT_SOURCE_DIR}/cmake/plugin.cmake
+        DESTINATION ${package_dir} COMPONENT dev)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/cmake/capnp-0.9 DESTINATION ${package_dir} COMPONENT dev)
 install(DIRECTORY ${package_include}/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT dev)
 
 # The paths in a pkg-config file are relative to the file, so that `cmake --install --prefix` works.
@@ -72,6 +74,10 @@ function(troupe_pkg_config pc_name pc_description pc_requires)
   list(JOIN ARGN " " pc_libraries)
   cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig OUTPUT_VARIABLE pc_prefix)
   file(RELATIVE_PATH pc_includedir ${CMAKE_INSTALL_PREFIX} ${CMAKE_INSTALL_FULL_INCLUDEDIR})
+  set(pc_cflags "-I\${includedir}")
+  if(capnp_capnp_VERSION VERSION_LESS 1.0)
+    string(APPEND pc_cflags " -I\${libdir}/cmake/troupe/capnp-0.9")
+  endif()
   configure_file(${PROJECT_SOURCE_DIR}/cmake/troupe.pc.in ${pc_name}.pc @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/${pc_name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
 endfunction()

@@ -73,6 +73,8 @@ def flags_of(command):
             next(arguments)
         elif argument in ("-isystem", "-include"):
             flags += [argument, next(arguments)]
+        elif argument == "-std=c++23":
+            flags.append("-std=c++2b")  # Clang 14 knows only this name.
         elif argument.startswith("-") and argument != "-c":
             flags.append(argument)
     return flags
