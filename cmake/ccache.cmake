@@ -10,6 +10,9 @@ if(TROUPE_CCACHE AND CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
       string(JOIN : extra_files ${troupe_ignore_lists})
       list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_EXTRAFILES=${extra_files})
     endif()
+    if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # ccache cannot tell that of a script named c++, and would then reuse no precompiled header
+      list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_COMPILERTYPE=gcc)
+    endif()
     list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env)
     add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
     if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)  # its precompiled headers hold the path of the build directory
