@@ -15,6 +15,9 @@ if(NOT TARGET caf::core)
   add_library(caf::core UNKNOWN IMPORTED GLOBAL)
   set_target_properties(caf::core PROPERTIES IMPORTED_LOCATION "${CAF_CORE_LIBRARY}"
     INTERFACE_INCLUDE_DIRECTORIES "${CAF_INCLUDE_DIR}" INTERFACE_LINK_LIBRARIES Threads::Threads)
+  # To spawn a function without arguments, CAF 0.17 dereferences a null pointer to an empty tuple. Since GCC 15, unoptimized code
+  # has assertions by default, which abort there.
+  target_compile_definitions(caf::core INTERFACE _GLIBCXX_NO_ASSERTIONS)
 endif()
 
 # Only troupe::named needs CAF's I/O module.
