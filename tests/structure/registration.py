@@ -49,7 +49,7 @@ def doctest_problems(build, ctest_input):
 
 def short_suite_problems(ctest_input):
     listed = set(re.findall(r"(?m)^[^#\s]\S*", (TESTS / "short_suite.txt").read_text()))
-    for name in sorted(listed - set(re.findall(r"add_test\((?:\[=\[)?([^\s\]]+)", ctest_input))):
+    for name in sorted(listed - set(re.findall(r'add_test\((?:\[=\[|")?([^\s\]"]+)', ctest_input))):
         yield f"tests/short_suite.txt names {name}, which is not a test."
 
 
