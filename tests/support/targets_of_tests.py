@@ -26,7 +26,7 @@ def main():
     # ctest's listing leaves out the command of a test that is not built yet, so its input is read.
     needed = set()
     for file in build.rglob("CTestTestfile.cmake"):
-        for name, rest in re.findall(r"^\s*(?:add_test|set_tests_properties)\((?:\[=\[)?([^\s\]]+)(.*)$", file.read_text(), re.M):
+        for name, rest in re.findall(r'^\s*(?:add_test|set_tests_properties)\((?:\[=\[|")?([^\s\]"]+)(.*)$', file.read_text(), re.M):
             if name in tests:
                 needed.update(re.findall(rf'/{re.escape(build.name)}/([^";\\]+)', rest))
     print("\n".join(sorted(needed & products)))
