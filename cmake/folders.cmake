@@ -27,6 +27,9 @@ set(troupe_headers_node ${troupe_headers_client} <spdlog/spdlog.h>)
 set(precompiled_headers_are_no_system_headers
     $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>)
 
+# A target that links to CAF without including it inherits the macro of caf.cmake. Precompiled headers without CAF would not fit it.
+set(without_macro_of_caf $<$<IN_LIST:_GLIBCXX_NO_ASSERTIONS,$<TARGET_PROPERTY:COMPILE_DEFINITIONS>>:-U_GLIBCXX_NO_ASSERTIONS>)
+
 # troupe_compile(TARGET [HEADERS pure|client|node] [COLD] [PIC]): the options of a target, and precompiled headers that were built with
 # the same options. Targets with equal arguments share them.
 function(troupe_compile name)
@@ -53,6 +56,8 @@ function(troupe_compile name)
     list(APPEND libraries caf::core)
   elseif(arg_HEADERS STREQUAL node)
     list(APPEND libraries caf::core spdlog::spdlog)
+  else()
+    target_compile_options(${name} PRIVATE ${without_macro_of_caf})
   endif()
   if(NOT TARGET ${owner})
     file(CONFIGURE OUTPUT ${owner}.cpp CONTENT "")
