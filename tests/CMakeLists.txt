@@ -39,7 +39,9 @@ function(troupe_doctest name headers)
   target_link_libraries(${name} PRIVATE doctest_main ${arg_LINK} troupe_warnings)
   string(REPLACE test_headers test_options options ${headers})
   target_compile_options(${name} PRIVATE ${precompiled_headers_are_no_system_headers} ${${options}})
-  target_precompile_headers(${name} REUSE_FROM ${headers})
+  if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    target_precompile_headers(${name} REUSE_FROM ${headers})
+  endif()
 endfunction()
 
 # One doctest program per folder of sources: tests/<folder>/*.cpp, linked with its libraries, labelled unit:
