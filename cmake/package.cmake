@@ -78,7 +78,7 @@ function(troupe_pkg_config pc_name pc_description pc_requires)
   if(capnp_capnp_VERSION VERSION_LESS 1.0)
     string(APPEND pc_cflags " -I\${libdir}/cmake/troupe/capnp-0.9")
   endif()
-  if(caf_core IN_LIST ARGN)
+  if(-lcaf_core IN_LIST ARGN)
     string(APPEND pc_cflags " -D_GLIBCXX_NO_ASSERTIONS")  # caf.cmake has the reason
   endif()
   configure_file(${PROJECT_SOURCE_DIR}/cmake/troupe.pc.in ${pc_name}.pc @ONLY)
