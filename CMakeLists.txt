@@ -3,6 +3,9 @@ project(troupe VERSION 0.11.0 LANGUAGES CXX)
 
 # The installed headers stay within C++20, because the programs and plug-ins of users are compiled with it.
 set(CMAKE_CXX_STANDARD 23)
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
+  set(CMAKE_CXX_STANDARD 20)  # In C++23, clang 14 miscompiles the `if consteval` of libstdc++.
+endif()
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Troupe has no modules, and the scan would turn off unity builds.
