@@ -1,5 +1,6 @@
 # Profile-guided and link-time optimization (PGO, LTO) of the code that serves requests. `./dev optimize` runs both phases in one build
-# directory, because g++ looks for each profile beside its object file.
+# directory, because g++ looks for each profile beside its object file. All other code keeps the options of the release preset, so that
+# the two builds share it in the compiler cache.
 set(TROUPE_PROFILE "" CACHE STRING "Profile-guided optimization: empty, generate or use")
 if(NOT TROUPE_PROFILE)
   return()
@@ -17,7 +18,7 @@ set(installed_targets troupe_tree troupe_io troupe_sockets)
 foreach(target IN LISTS node_targets installed_targets)
   # The shared precompiled headers have other options. Warnings depend on inlining, and so on the profile; the release build checks them.
   set_target_properties(${target} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
-  target_compile_options(${target} PRIVATE -w -fno-plt)
+  target_compile_options(${target} PRIVATE -O3 -w -fno-plt)
   if(TROUPE_PROFILE STREQUAL generate)
     target_compile_options(${target} PRIVATE -fprofile-generate -fprofile-update=prefer-atomic)
     target_link_options(${target} INTERFACE -fprofile-generate)  # The load generator of the training links one of these archives.
