@@ -974,11 +974,11 @@ void ensemble::step() {
     }
     auto& o = world_.set;
     auto us = disk_chance_.between(o.sync_us / 2, o.sync_us);
-    if (o.slow_sync_us && slow_chance_.one_in(30)) {
+    auto& n = at(static_cast<node_id>(s->node));
+    if (o.slow_sync_us && n.disk_is_shared && slow_chance_.one_in(30)) {
       us += slow_chance_.between(0, o.slow_sync_us);
       world_.count("slow sync");
     }
-    auto& n = at(static_cast<node_id>(s->node));
     // Long enough, at times, for the journal to fill up.
     if (s->part == part_flusher && disk_chance_.one_in(4)) us += disk_chance_.between(0, 200'000);
     // The log writer takes a sync's time for each message, so only longer syncs overlap. They end in any order.

@@ -90,6 +90,7 @@ struct node {
   // ---- its disk
   std::int64_t busy_after_write_us = 0;  ///< a slow disk: after each write the log writer gets no turn for so long
   std::int64_t busy_until_us = 0;
+  bool disk_is_shared = true;     ///< The disk has the seed's slow syncs, until the operator repairs it.
   bool checkpoint_hangs = false;  ///< the checkpointer gets no turn, while the log works
   bool nearly_full = false;       ///< the disk reports next to no free space, but takes all writes
 

@@ -172,7 +172,8 @@ bool remedy_steps::repair_connection(node_id a, node_id b) {
 }
 
 bool remedy_steps::repair_disk(node& one) {
-  const bool was_bad = one.busy_after_write_us != 0 || (one.up && one.stalled);
+  const bool had_slow_syncs = std::exchange(one.disk_is_shared, false) && world_.set.slow_sync_us != 0;
+  const bool was_bad = had_slow_syncs || one.busy_after_write_us != 0 || (one.up && one.stalled);
   one.busy_after_write_us = 0;
   nodes_.resume_disk(one.id);
   return was_bad;
