@@ -22,8 +22,9 @@ std::optional<std::int64_t> certificate_left_ms(const node_report& report, std::
 
 finding slow_disk(const ensemble_view& view, const node_report& report) {
   finding found{"disk-slow", severity::warning, report.id,
-                "the disk of " + node_text(report.id) + " is slow: writes of the transaction log keep taking longer " +
-                    "than `slow-disk`; the last ones took " + std::to_string(report.rates.fsync_us / 1000) + " ms"};
+                "the disk of " + node_text(report.id) + " is slow: writes of the transaction log have often waited " +
+                    "longer than `slow-disk`. The latest completed syncs took " +
+                    std::to_string(report.rates.fsync_us / 1000) + " ms on average"};
   found.remedies.push_back(repair_slow_disk(view, report.id));
   return found;
 }
