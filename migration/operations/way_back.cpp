@@ -141,7 +141,7 @@ commit::way_back_answer way_back::ask(const commit::way_back_order& order, waiti
       throw refused("it is too late to export or cancel: " + successor +
                     ". If that is at least the export's zxid, replace this node too: ZooKeeper copies the data from "
                     "its leader. Otherwise it serves old data: stop it at once");
-    wait.because("no node of release 0.6 or later answers and has a leader" + problems, consequence);
+    wait.because("no Troupe node answers and has a leader" + problems, consequence);
   }
 }
 

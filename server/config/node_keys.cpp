@@ -440,8 +440,8 @@ table<node_config> make_node_keys() {
        "Overrides for the limits of request types, as a list of maps with the keys `name`, `version`, `time`, "
        "`operations`, `reads`, `request` and `reply`. `default = true` marks the version for calls that name none."},
       {"actors", &c::actors, actor_list{}, unset{"[]"},
-       "Custom actors to run in this node, as a list of maps with the keys `name` and `type` and the options of that type "
-       "(`actors/extension/README.md`)."},
+       "Custom actors to run in this node, as a list of maps with the keys `name` and `type`, the options of that type, "
+       "and [those that the node interprets](actors.md#a-custom-actor-that-writes)."},
 
       // ---- the process
       {"io-threads", &c::io_threads, integer{1, gateway::max_io_threads},
