@@ -60,7 +60,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "ZooKeeper has had a leader since the cut-over, and its writes do not reach {{ $labels.job }}"
-          action: "Stop ZooKeeper's servers for good, then restart this node to clear the alert. See docs/live-migration.md."
+          action: "Run `troupe status`: its remedies say when to stop ZooKeeper, and when to stop the nodes. See docs/live-migration.md."
       - alert: TroupeMirrorDiffers
         expr: troupe_mirror_digest_differs == 1
         labels: {severity: critical}

@@ -405,9 +405,10 @@ phase machine::phase() const {
 
 std::string machine::problem() const {
   if (zookeeper_is_back_)
-    return "ZooKeeper has had a leader since the cut-over. Stop its servers for good: the writes that they accept do "
-           "not reach Troupe. Then restart this node to clear the alert. But if the cut-over was a rehearsal with "
-           "another ZooKeeper, leave this one running: stop all nodes, and empty their data directories";
+    return "ZooKeeper has had a leader since the cut-over. If you have returned to ZooKeeper with an export, leave it "
+           "running, and stop all nodes. If Troupe is to serve, stop ZooKeeper's servers for good: the writes that "
+           "they accept do not reach Troupe. Then restart this node to clear the alert. But if the cut-over was a "
+           "rehearsal with another ZooKeeper, leave this one running: stop all nodes, and empty their data directories";
   if (has_ended()) return {};
   if (has_rival_peer_)
     return "a peer has taken over, but ZooKeeper has had a leader since, so this node serves neither. If that peer is "

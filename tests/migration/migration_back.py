@@ -95,7 +95,7 @@ class WayBack(RunbookCase):
         self.assert_no_session()
         harness.wait_until(lambda: self.findings() == {"returned-to-zookeeper"}, "the status shows only the return")
         self.assertRegex(self.troupe.attempt("status")[1], "migrate back")
-        self.troupe.server_log().assert_lacks("Stop its servers for good")
+        self.troupe.server_log().assert_lacks("stop ZooKeeper's servers for good: the writes")
 
         for node in self.troupe.nodes:
             self.troupe.kill(node)
