@@ -99,7 +99,8 @@ undelete_plan undelete_history::plan(const progress& told) try {
 }
 
 /// For a copy: whether transactions from before the moment may still be waiting to be archived.
-bool undelete_history::may_end_before_moment() const try {
+bool undelete_history::may_end_before_moment() try {
+  has_unreadable_end_ = false;
   const auto& when = request_.when;
   const auto leads_to_end = [&](const manifest& base) {
     return (request_.base_name.empty() || base.name == request_.base_name) && all_.end_of(base) >= archived();
@@ -115,6 +116,7 @@ bool undelete_history::may_end_before_moment() const try {
   return when.time_ms && end_time_ms(store_, all_, coverage_of(all_).ranges.back()) <= *when.time_ms;
 } catch (const backup_error& e) {
   if (e.kind() != problem_kind::corrupted_backup && e.kind() != problem_kind::key_mismatch) throw;
+  has_unreadable_end_ = e.kind() == problem_kind::corrupted_backup;
   return false;  // The restore fails at the same file, unless the moment comes first.
 }
 
@@ -124,11 +126,12 @@ undelete_plan undelete_history::state_in_repository(const progress& told) const 
                                           .configured_data = request_.configured_data,
                                           .timeline = request_.timeline});
   auto made = operation.plan(told);
-  // The restore has listed the repository again, and the backup worker may have removed a corrupt file meanwhile.
+  // The restore has listed the repository again, and the backup worker may have removed or rewritten a corrupted file
+  // meanwhile. This command has then not waited for the archive to reach the moment.
   const bool has_shrunk = request_.timeline.empty() && !all_.bases.empty() && made.point.zxid < archived();
-  if (made.point.archive_ends_early && has_shrunk && !request_.when.allow_gap)
-    throw archive_gap("the repository has lost the transactions after " + to_hex(made.point.zxid) +
-                      " while this command was running; run it again");
+  if (made.point.archive_ends_early && (has_shrunk || has_unreadable_end_) && !request_.when.allow_gap)
+    throw archive_gap("the repository has changed while this command was running, and may lack transactions after " +
+                      to_hex(made.point.zxid) + "; run the command again");
   return {std::nullopt, std::move(made.point), std::move(made.restored)};
 }
 

@@ -56,7 +56,7 @@ class undelete_history {
   undelete_plan plan(const progress& = no_progress);
 
  private:
-  bool may_end_before_moment() const;
+  bool may_end_before_moment();
   undelete_plan state_in_repository(const progress& told) const;
   void wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble);
   deletion_search search_deletions(const progress& told) const;
@@ -77,6 +77,7 @@ class undelete_history {
   kinship target_ = kinship::shared;
   std::optional<undelete_plan> foreign_copy_;  ///< what examine_target has restored, if the target is foreign
   std::optional<own_transaction> own_;         ///< nothing: a copy reads only the repository
+  bool has_unreadable_end_ = false;            ///< The last archived file was corrupted, so its time is unknown.
   zxid_t live_end_ = 0;                        ///< 0: the node's log is not used
 };
 

@@ -91,6 +91,23 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete does without a corrupted log fi
   CHECK(plan().undone.value().first == last());
 }
 
+TEST_CASE_FIXTURE(node_after_deletion, "a copy does not end early because a corrupted log file was written again") {
+  request.copies = true;
+  request.when.time_ms = now_ms;
+  const auto name = kept.list().log.back().name();
+  const persistence::scratch intact;
+  std::filesystem::copy_file(backups.path / name, intact.path / name);
+  cut_off(name);
+  undelete_history history(env, request);
+  history.catch_up(*this);
+  std::filesystem::copy_file(intact.path / name, backups.path / name,
+                             std::filesystem::copy_options::overwrite_existing);
+  CHECK_THROWS_WITH(history.plan(), doctest::Contains("run the command again"));
+
+  request.data = data.path;
+  CHECK(plan().point.zxid == last());
+}
+
 TEST_CASE_FIXTURE(node_after_deletion, "undelete reads a later backup of a node with an earlier checkpoint") {
   const auto deleted = last();
   const auto earlier = kept.list();
