@@ -6,6 +6,7 @@
 #include "base/crc32c.hpp"
 #include "persistence/log/journal.hpp"
 #include "persistence/log/log_transaction.hpp"
+#include "persistence/log/members_row.hpp"
 #include "simulator/disk/disk_state.hpp"
 
 namespace troupe::sim {
@@ -64,6 +65,8 @@ const durable_image& disk::durable() const {
       out.state_.current_epoch = number_at<epoch_t>(e->second, 8);
       out.state_.base = number_at<zxid_t>(e->second, 16);
     }
+    if (auto row = small.find(persistence::key_members); row != small.end())
+      out.state_.members = persistence::decode_members(row->second).value_or(std::vector<zab::kept_members>{});
     if (auto m = small.find(persistence::key_journal); m != small.end()) {
       start = number_at<std::uint32_t>(m->second, 4) * journal::alignment;
       id = number_at<std::uint64_t>(m->second, 8);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/zab/member_history.hpp"
+
 namespace troupe::sim {
 
 faults::faults(world& w, ensemble& e, std::vector<std::unique_ptr<client>>& c) : world_(w), nodes_(e), clients_(c) {}
@@ -209,14 +211,17 @@ bool faults::may_lose_data(node_id id) const {
   return (recovering_ == 0 || recovering_ == id) && nodes_.watch().others_have_everything(id);
 }
 
-/// The node that lost its data has them again once it is in the leader's epoch with everything, and its new data directory is bound.
+/// The node that lost its data has it again once it is in the leader's epoch with everything, and its new data directory is bound.
+/// The binding must be on its disk. After a power failure, a node that knew it only in memory rightly counts as having lost data.
 void faults::watch_recovery() {
   if (!recovering_) return;
   auto& n = nodes_.at(recovering_);
   auto l = nodes_.leader();
-  if (n.up && l && n.role != commit::role::looking && n.epoch == nodes_.at(l).epoch &&
-      n.zab->last_logged() == nodes_.at(l).zab->last_logged() && n.zab->is_bound({n.id, n.instance}))
-    recovering_ = 0;
+  if (!n.up || !l || n.role == commit::role::looking || n.epoch != nodes_.at(l).epoch ||
+      n.zab->last_logged() != nodes_.at(l).zab->last_logged() || !n.zab->is_bound({n.id, n.instance}))
+    return;
+  const zab::member_history stored(n.zab->members(), n.on_disk.durable().state().members);
+  if (stored.is_bound({n.id, n.instance})) recovering_ = 0;
 }
 
 bool faults::slow_down_disk(node_id id) {
