@@ -1,5 +1,6 @@
 """Copies files out of a Debian root, with the libraries that they need, and records their packages."""
 
+import glob
 import re
 import shutil
 import subprocess
@@ -50,8 +51,16 @@ class System:
     def library(self, name: str) -> Path:
         return self.find(f"lib/{self.triplet}/{name}")
 
+    def owner(self, file: Path) -> str | None:
+        return self.owners.get(f"/{file.resolve().relative_to(self.root)}".removeprefix("/usr"))
+
+    def packaged_version(self, file: Path) -> Path:
+        """ldconfig points a library's name to its newest version, which a separately installed compiler may have brought."""
+        versions = file, *sorted(file.parent.glob(glob.escape(file.name) + ".[0-9]*"))
+        return next((version for version in versions if self.owner(version)), file)
+
     def record(self, file: Path, name: str) -> None:
-        owner = self.owners.get(f"/{file.resolve().relative_to(self.root)}".removeprefix("/usr"))
+        owner = self.owner(file)
         if owner is None:
             raise SystemExit(f"{file} belongs to no package, so its license is unknown: use Debian's build of it")
         self.used.setdefault(owner, set()).add(name)
@@ -59,10 +68,11 @@ class System:
     def copy(self, file: Path, to: Path, libraries: Path) -> None:
         if to.exists():
             return
-        self.record(file, file.name)
-        shutil.copy(file, to)
+        source = self.packaged_version(file)
+        self.record(source, file.name)
+        shutil.copy(source, to)
         self.copies[file.name] = to
-        self.copy_needed(file, libraries)
+        self.copy_needed(source, libraries)
 
     def copy_needed(self, program: Path, libraries: Path) -> None:
         # Unlike ldd, this works for another architecture.
