@@ -62,7 +62,7 @@ enum class rot_kind {
 /// on disk, not from what the log believes. Without regard to rot that a real recovery would refuse.
 class durable_image {
  public:
-  /// Epochs, base and last record. Epochs O(1).
+  /// Epochs, members, base and last record.
   const zab::log_state& state() const { return state_; }
   zxid_t checkpoint() const { return checkpoint_; }
   /// The payload of a record, nothing if it is not durable. O(log n). Valid until the disk is used again.
