@@ -27,8 +27,8 @@
 #define TROUPE_PLUGIN_ABI_EXCEPTIONS ", -fno-exceptions"
 #endif
 
-/// "C++ 202002" is the language version of the interface. A node or a plug-in may be compiled with a later one.
-#define TROUPE_PLUGIN_ABI                                                                         \
-  "plug-in interface " TROUPE_PLUGIN_ABI_TEXT(                                                    \
-      TROUPE_PLUGIN_INTERFACE) ", C++ 202002, " TROUPE_PLUGIN_ABI_LIBRARY TROUPE_PLUGIN_ABI_DEBUG \
+/// "C++ 202002L" is the language version of the interface. A node or a plug-in may be compiled with a later one.
+#define TROUPE_PLUGIN_ABI                                                                          \
+  "plug-in interface " TROUPE_PLUGIN_ABI_TEXT(                                                     \
+      TROUPE_PLUGIN_INTERFACE) ", C++ 202002L, " TROUPE_PLUGIN_ABI_LIBRARY TROUPE_PLUGIN_ABI_DEBUG \
       TROUPE_PLUGIN_ABI_EXCEPTIONS

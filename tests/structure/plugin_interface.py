@@ -43,6 +43,8 @@ def check_text(compiler):
         return done.stdout.splitlines()[-1]
 
     usual = text()
+    joined = "".join(re.findall(r'"(.*?)"', usual))
+    assert joined.partition(", ")[2] == "C++ 202002L, libstdc++ with strings of ABI 1", "released plug-ins would be refused by: " + joined
     for flag in "-D_GLIBCXX_DEBUG", "-fno-exceptions", "-D_GLIBCXX_USE_CXX11_ABI=0":
         assert text(flag) != usual, "a plug-in built with %s is taken for one that fits: %s" % (flag, usual)
     for flag in "-O3", "-g", "-DNDEBUG", "-fPIC", "-std=c++23":
