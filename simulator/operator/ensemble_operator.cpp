@@ -180,7 +180,8 @@ void ensemble_operator::finish() {
   finishing_ = true;
   // An abandoned edit must not take effect after the operator has stopped the nodes that it adds.
   for (const auto id : installed_)
-    if (std::exchange(nodes_.at(id).file.members_from_file, false)) nodes_.reload(id);
+    if (std::exchange(nodes_.at(id).file.members_from_file, false) || may_follow_old_file_.contains(id))
+      nodes_.reload(id);
   correct_files_ms_ = world_.now_ms() + step_timeout_ms;
 }
 
@@ -351,7 +352,7 @@ void ensemble_operator::write_file(node_id id, member_list members) {
   });
   auto& n = nodes_.at(id);
   n.file.members = std::move(members);
-  n.file.members_from_file = false;
+  if (std::exchange(n.file.members_from_file, false)) may_follow_old_file_.insert(id);
   installed_.insert(id);
   if (!has_data(id)) nodes_.stop(id);  // `avoid_second_ensemble` judges it by this file
   avoid_second_ensemble();

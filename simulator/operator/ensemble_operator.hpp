@@ -117,6 +117,8 @@ class ensemble_operator {
   std::vector<kind> habits_;  ///< the kinds of this seed, the frequent ones several times
   std::list<procedure> running_;
   std::set<node_id> installed_;  ///< machines that have a configuration file
+  /// These nodes may still follow a file that was overwritten without a reload.
+  std::set<node_id> may_follow_old_file_;
   std::vector<ensemble::machine> old_machines_;
   struct switched_off {
     ensemble::machine machine;
