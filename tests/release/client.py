@@ -47,7 +47,8 @@ class ClientArchive(unittest.TestCase):
         (self.dir / "test.cpp").write_text("#include <gtest/gtest.h>\n" + code)
         shutil.copy(harness.SOURCE / "examples/request_type/bank.capnp", self.dir)
         run("capnp", "compile", "-oc++", "bank.capnp", cwd=self.dir)
-        self.compile("g++", "test.cpp", "bank.capnp.c++", "-lgtest_main", "-lgtest", "-lcapnp", "-lkj")
+        # The program brings Debian's Cap'n Proto, which does not compile with a newer g++ in PATH.
+        self.compile("/usr/bin/g++", "test.cpp", "bank.capnp.c++", "-lgtest_main", "-lgtest", "-lcapnp", "-lkj")
         self.assertIn("ann has 70\nstill held\n", run(self.dir / "app"))
 
 
