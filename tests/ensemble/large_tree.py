@@ -91,6 +91,11 @@ class LargeTree(unittest.TestCase):
             self.write_until_a_checkpoint_syncs(lambda: self.set_data(["/n0"] * PER_MULTI), sync_ms=0)
             written = self.nodes.wait_for_metric(VOTER, "checkpoint_zxid", above=written, deadline_s=DEADLINE_S)
 
+    def finish_cheap_checkpoints(self):
+        """On a busy machine many updates of one znode can follow a checkpoint. The next one then begins early, and writes in place."""
+        while self.zxid - self.nodes.fresh_metrics(VOTER)["checkpoint_zxid"] > MAX_CHEAP_MULTIS:
+            self.take_checkpoint()
+
     def write_until_a_checkpoint_syncs(self, write, sync_ms):
         """Returns the number of multis."""
         self.disk.arm(disk.SLOW_SYNCS, 0, sync_ms)
@@ -155,13 +160,12 @@ class LargeTree(unittest.TestCase):
 
     def test_a_node_that_is_35_percent_full_and_so_has_the_longest_log(self):
         self.start(0.35, 400)
-        # On a busy machine many updates of one znode can follow the checkpoint. The next one is then cheap, and begins early.
-        while self.zxid - self.nodes.fresh_metrics(VOTER)["checkpoint_zxid"] > MAX_CHEAP_MULTIS:
-            self.take_checkpoint()
+        self.finish_cheap_checkpoints()
         self.assertGreater(self.check_memory(), 400, "the checkpoint did not wait for a long log")
 
     def test_a_process_that_has_mapped_the_checkpoint_keeps_it_across_a_rewrite(self):
         self.start(0.1, 400)
+        self.finish_cheap_checkpoints()
         with open(self.nodes.data(VOTER) / "troupe/state/data.mdb", "rb") as file:
             with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as mapped:
                 checksum = zlib.crc32(mapped)
