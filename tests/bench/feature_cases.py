@@ -90,8 +90,9 @@ def console_changes(site: Site) -> None:
 
 def four_letter_word(word: str, site: Site) -> None:
     with site.measured("word " + word, site.node):
-        if not harness.four_letter_word(site.node.address(1), word, harness.PATIENCE_S):
-            raise servers.Failure("no answer to " + word)
+        answer = harness.four_letter_word(site.node.address(1), word, harness.PATIENCE_S)
+        if not answer or "is not executed" in answer:
+            raise servers.Failure(answer or "no answer to " + word)
 
 
 for name in "mntr", "cons", "dump", "wchc", "wchp":

@@ -18,7 +18,7 @@ import raw_client  # `servers` has put its folder on the path.
 
 TIMEOUT_S = 300
 MAX_DEPTH = 24
-SETTINGS = {"ballast": "false", "max-session-timeout": "1h", "super-digest": f'"{zoo_servers.SUPER_DIGEST}"'}
+SETTINGS = {"ballast": "false", "max-session-timeout": "1h", "four-letter-words": '["*"]', "super-digest": f'"{zoo_servers.SUPER_DIGEST}"'}
 SECOND_ACL = [{"scheme": "world", "id": "anyone", "perms": "cdrwa"}, {"scheme": "ip", "id": "127.0.0.1", "perms": "r"}]
 
 
