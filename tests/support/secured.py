@@ -87,6 +87,9 @@ class SecuredEnsemble(harness.Ensemble):
         return ports.claim(self.size, (*ports.OF_NODES, METRICS_DISTANCE))
 
     def _up(self, settings):
+        settings = dict(settings or {})
+        # Nodes that all change their addresses do not take back their repository unasked, so backups begin under the final name.
+        late = {"backup": settings.pop("backup")} if self.name != "127.0.0.1" and "backup" in settings else {}
         connect = super()._up(settings)
         if not self.keeps_root_locked:
             self.tool("cli", "--dir=" + self.directory, "delete /app\nsetAcl / world:anyone:cdrwa; "
@@ -101,7 +104,7 @@ class SecuredEnsemble(harness.Ensemble):
                 os.rename(self.certificate(self.name), folder / "node.pem")
                 text = (folder / "node.conf").read_text()
                 (folder / "node.conf").write_text(text.replace(', address = "127.0.0.1:', f', address = "{self.name}:'))
-            self.configure(node, convert(folder, form))
+            self.configure(node, {**convert(folder, form), **late})
         return self.up()
 
     def up(self, *more):
