@@ -183,7 +183,8 @@ class ShortLog(ViewTest):
         def write():
             wait_for_all(self.writer.set_async("/viewed", bytes(30_000)) for _ in range(100))
 
-        write()
+        for _ in range(3):  # A leader sends its newest 8 MiB of transactions from memory, even if its log was trimmed.
+            write()
         self.ensemble.wait_for_metric(node, "log_base", above=self.writer.exists("/viewed").mzxid, meanwhile=write)
 
     def test_a_view_that_falls_behind_is_a_finding_and_is_right_again_after_the_log_was_trimmed(self):
