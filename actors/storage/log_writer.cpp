@@ -24,15 +24,19 @@ msg::past_records committed_of(const watch::past_records_wanted& wanted, read_re
   return {wanted, std::move(found.records), false, 0};
 }
 
-/// Under a heavy load the disk is busy anyway, and overlapping syncs would only split the batches.
+/// Under a heavy load the disk is busy anyway, and overlapping syncs would only split the batches. A write of many bytes is
+/// slow on any disk, so its time does not show that the disk's syncs are slow.
 bool is_small_append(const std::vector<zab::persist_op>& ops) {
+  constexpr std::size_t large_bytes = 64 << 10;
   std::int64_t records = 0;
+  std::size_t bytes = 0;
   for (const auto& op : ops) {
     const auto* append = std::get_if<zab::append_records>(&op);
     if (!append) return false;
     records += std::ssize(append->records);
+    for (const auto& record : append->records) bytes += record.payload.size();
   }
-  return records != 0 && records < zab::batch_pacing::large_batch;
+  return records != 0 && records < zab::batch_pacing::large_batch && bytes < large_bytes;
 }
 
 /// The part of the log that a compaction copies. The journal stays where it is, so it takes neither time nor free space.

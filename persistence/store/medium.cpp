@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <random>
+#include <utility>
 
 #include "base/clock.hpp"
 #include "persistence/directory/data_directory.hpp"
@@ -37,17 +38,45 @@ class system_file : public file {
   }
   void sync() override { sync_data(fd_, name_); }
 
-  /// For a small file that is read once and then overwritten in place, such as the journal. The kernel's own read-ahead
-  /// would cache the file in large folios, which make every small sync more expensive. This hint uses single pages.
-  void prefetch_pages() const {
-    constexpr off_t step_bytes = 128 << 10;  // The kernel cuts a request to the read-ahead limit of the device.
-    const auto end = static_cast<off_t>(size());
-    for (off_t at = 0; at < end; at += step_bytes) ::posix_fadvise(fd_.get(), at, step_bytes, POSIX_FADV_WILLNEED);
+  /// Tells the kernel how to cache a part of the file. A size of 0 stands for the rest of the file.
+  void advise(int advice, std::size_t size, std::size_t offset) const {
+    ::posix_fadvise(fd_.get(), static_cast<off_t>(offset), static_cast<off_t>(size), advice);
   }
 
  private:
   unique_fd fd_;
   std::filesystem::path name_;
+};
+
+/// A small file that is read once and then overwritten in place, such as the journal. It is cached in single pages, because the
+/// large folios of the kernel's own read-ahead make every small sync more expensive.
+///
+/// Single pages slow down large writes, though. A large write therefore drops the cached pages that it overwrites, so that the
+/// kernel gives it large folios. Its sync drops those folios, and a later small write gets a single page again.
+class overwritten_file : public system_file {
+ public:
+  overwritten_file(unique_fd fd, std::filesystem::path name) : system_file(std::move(fd), std::move(name)) {
+    constexpr std::size_t step_bytes = 128 << 10;  // The kernel cuts a request to the read-ahead limit of the device.
+    for (std::size_t at = 0, end = size(); at < end; at += step_bytes) advise(POSIX_FADV_WILLNEED, step_bytes, at);
+  }
+
+  void write_at(std::string_view bytes, std::size_t offset) override {
+    if (bytes.size() >= large_write_bytes) {
+      large_size_ = bytes.size();
+      large_offset_ = offset;
+      advise(POSIX_FADV_DONTNEED, large_size_, large_offset_);
+    }
+    system_file::write_at(bytes, offset);
+  }
+  void sync() override {
+    system_file::sync();
+    if (large_size_ != 0) advise(POSIX_FADV_DONTNEED, std::exchange(large_size_, 0), large_offset_);
+  }
+
+ private:
+  static constexpr std::size_t large_write_bytes = 128 << 10;
+
+  std::size_t large_size_ = 0, large_offset_ = 0;  ///< of the last large write, until it is synced
 };
 
 int flags_of(medium::mode m) {
@@ -78,8 +107,10 @@ class the_system : public volume {
   std::unique_ptr<file> open(const std::filesystem::path& name, mode m) override {
     auto fd = open_file(name, flags_of(m), m == mode::read || m == mode::write);
     if (!fd) return nullptr;
+    if (m == mode::write) return std::make_unique<overwritten_file>(std::move(fd), name);
     auto opened = std::make_unique<system_file>(std::move(fd), name);
-    if (m == mode::write) opened->prefetch_pages();
+    // Read-ahead would bring large folios into the journal of a running node.
+    if (m == mode::read) opened->advise(POSIX_FADV_RANDOM, 0, 0);
     return opened;
   }
   bool exists(const std::filesystem::path& name) const override {

@@ -349,10 +349,10 @@ struct overlapping_writer_fixture {
   static log_syncer_inbox to_syncer(const stand_in& test) { return test; }
   void set_level(level_t level) { self->send(writer, box(msg::ensemble_level{level})); }
   void persist(std::vector<zab::persist_op> ops) { self->send(writer, box(msg::persist{++token, std::move(ops)})); }
-  void append(std::int64_t count = 1) {
+  void append(std::int64_t count = 1, std::size_t bytes_each = 7) {
     zab::append_records batch;
     while (std::ssize(batch.records) < count)
-      batch.records.push_back({make_zxid(1, ++counter), shared_bytes::copy_of("payload")});
+      batch.records.push_back({make_zxid(1, ++counter), shared_bytes::copy_of(std::string(bytes_each, 'x'))});
     persist({std::move(batch)});
   }
   void end_sync(std::size_t lane) { self->send(writer, box(msg::sync_over{lane, 0})); }
@@ -383,6 +383,14 @@ TEST_CASE_FIXTURE(overlapping_writer_fixture, "only small appends overlap, and o
   append(zab::batch_pacing::large_batch);
   CHECK(next() == "durable 3");
   append(zab::batch_pacing::large_batch - 1);
+  CHECK(next() == "lane 0");
+}
+
+TEST_CASE_FIXTURE(overlapping_writer_fixture, "an append of 64 KiB does not overlap, however few records it has") {
+  set_level(overlapping_syncs_level);
+  append(2, 32 << 10);
+  CHECK(next() == "durable 2");
+  append(1, (64 << 10) - 1);
   CHECK(next() == "lane 0");
 }
 
