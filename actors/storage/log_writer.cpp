@@ -24,8 +24,8 @@ msg::past_records committed_of(const watch::past_records_wanted& wanted, read_re
   return {wanted, std::move(found.records), false, 0};
 }
 
-/// Under a heavy load the disk is busy anyway, and overlapping syncs would only split the batches. A write of many bytes is
-/// slow on any disk, so its time does not show that the disk's syncs are slow.
+/// Only small appends overlap, and count as samples of the time of a sync. Under a heavy load the disk is busy anyway, and overlapping
+/// syncs would only split the batches. A write of many bytes takes long on any disk, so it would make a fast disk look slow.
 bool is_small_append(const std::vector<zab::persist_op>& ops) {
   constexpr std::size_t large_bytes = 64 << 10;
   std::int64_t records = 0;

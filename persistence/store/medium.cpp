@@ -38,7 +38,7 @@ class system_file : public file {
   }
   void sync() override { sync_data(fd_, name_); }
 
-  /// Tells the kernel how to cache a part of the file. A size of 0 stands for the rest of the file.
+  /// Advises the kernel how to cache a part of the file. A size of 0 stands for the rest of the file.
   void advise(int advice, std::size_t size, std::size_t offset) const {
     ::posix_fadvise(fd_.get(), static_cast<off_t>(offset), static_cast<off_t>(size), advice);
   }
@@ -51,8 +51,9 @@ class system_file : public file {
 /// A small file that is read once and then overwritten in place, such as the journal. It is cached in single pages, because the
 /// large folios of the kernel's own read-ahead make every small sync more expensive.
 ///
-/// Single pages slow down large writes, though. A large write therefore drops the cached pages that it overwrites, so that the
-/// kernel gives it large folios. Its sync drops those folios, and a later small write gets a single page again.
+/// Single pages slow down large writes, though. A large write therefore drops the cached pages that it overwrites, and the kernel
+/// gives it large folios if the file system has them. The sync after that write drops those folios. The next smaller write to that
+/// place goes page by page, because the kernel makes a new folio as large as the write.
 class overwritten_file : public system_file {
  public:
   overwritten_file(unique_fd fd, std::filesystem::path name) : system_file(std::move(fd), std::move(name)) {
@@ -61,12 +62,15 @@ class overwritten_file : public system_file {
   }
 
   void write_at(std::string_view bytes, std::size_t offset) override {
-    if (bytes.size() >= large_write_bytes) {
+    const bool is_large = bytes.size() >= large_write_bytes;
+    const bool was_dropped = mark_pages(bytes.size(), offset, is_large);
+    if (is_large) {
       large_size_ = bytes.size();
       large_offset_ = offset;
       advise(POSIX_FADV_DONTNEED, large_size_, large_offset_);
     }
-    system_file::write_at(bytes, offset);
+    const auto step = was_dropped && !is_large ? page_bytes : bytes.size();
+    for (std::size_t at = 0; at < bytes.size(); at += step) system_file::write_at(bytes.substr(at, step), offset + at);
   }
   void sync() override {
     system_file::sync();
@@ -74,8 +78,23 @@ class overwritten_file : public system_file {
   }
 
  private:
+  static constexpr std::size_t page_bytes = 4096;
+  /// Larger than any block whose sync overlaps (actors/storage/log_writer.cpp), because another descriptor syncs such a block.
   static constexpr std::size_t large_write_bytes = 128 << 10;
 
+  /// Returns whether any of these pages was marked as dropped before.
+  bool mark_pages(std::size_t size, std::size_t offset, bool is_dropped) {
+    const auto end = (offset + size + page_bytes - 1) / page_bytes;
+    if (dropped_pages_.size() < end) dropped_pages_.resize(end);
+    bool was_dropped = false;
+    for (auto page = offset / page_bytes; page < end; ++page) {
+      was_dropped = was_dropped || dropped_pages_[page];
+      dropped_pages_[page] = is_dropped;
+    }
+    return was_dropped;
+  }
+
+  std::vector<bool> dropped_pages_;
   std::size_t large_size_ = 0, large_offset_ = 0;  ///< of the last large write, until it is synced
 };
 
@@ -109,7 +128,7 @@ class the_system : public volume {
     if (!fd) return nullptr;
     if (m == mode::write) return std::make_unique<overwritten_file>(std::move(fd), name);
     auto opened = std::make_unique<system_file>(std::move(fd), name);
-    // Read-ahead would bring large folios into the journal of a running node.
+    // A backup reads the journal of a running node, and read-ahead would cache it in large folios.
     if (m == mode::read) opened->advise(POSIX_FADV_RANDOM, 0, 0);
     return opened;
   }
