@@ -18,6 +18,13 @@ using json = nlohmann::ordered_json;
 
 std::string dumped(const json& value) { return printable_json(value.dump(-1, ' ', false)); }
 
+/// An ordered object copies all its values whenever it grows.
+json object_for(std::size_t keys) {
+  auto out = json::object();
+  out.get_ref<json::object_t&>().reserve(keys);
+  return out;
+}
+
 }  // namespace
 
 std::optional<std::string> quoted_text(const std::string& data) {
@@ -34,7 +41,7 @@ zk::acl_list without_open_acl(zk::acl_list list) {
 }
 
 std::string json_of(const znode_line& line, const zk::stat* stat) {
-  json out;
+  auto out = object_for(stat == nullptr ? 5 : 15);
   out["path"] = line.path;
   if (!line.data)
     out["data"] = nullptr;
@@ -42,9 +49,12 @@ std::string json_of(const znode_line& line, const zk::stat* stat) {
     out["data"] = *line.data;
   else
     out["base64"] = to_base64(*line.data);
-  for (const auto& entry : line.states_acl ? or_open_acl(line.acl) : zk::acl_list{})
-    out["acl"].push_back(
-        {{"scheme", entry.who.scheme}, {"id", entry.who.name}, {"perms", zk::permissions_text(entry.perms)}});
+  for (const auto& entry : line.states_acl ? or_open_acl(line.acl) : zk::acl_list{}) {
+    auto& written = out["acl"].emplace_back(object_for(3));
+    written["scheme"] = entry.who.scheme;
+    written["id"] = entry.who.name;
+    written["perms"] = zk::permissions_text(entry.perms);
+  }
   if (line.expiry == container_owner) out["container"] = true;
   if (is_ttl_owner(line.expiry)) out["ttl"] = ttl_of(line.expiry);
   if (line.sequence != 0) out["sequence"] = line.sequence;
