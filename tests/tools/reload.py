@@ -14,8 +14,9 @@ class Reload(SingleNodeTest):
         self.start()
         self.assertNotIn("[logger]", self.log_file.read_text())
         client = self.session()
-        self.configure('log-level = "warn"\ntick = 1s')
-        self.reload("'tick' has changed, which needs a restart")
+        # The level hides the end of this reload. No other key depends on this one, so its warning is the last line.
+        self.configure('log-level = "warn"\nsnapshot-distance = 7')
+        self.reload("'snapshot-distance' has changed, which needs a restart")
         self.configure('log-level = "info"')
         logged = self.reload()
         self.assertNotIn("needs a restart", logged)
