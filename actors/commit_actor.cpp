@@ -285,14 +285,12 @@ void commit_actor::on_local(const boxed<msg::local>& m) {
 
 bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next) {
   const auto before = processor_.database().zxid();
-  const auto znodes_before = processor_.database().node_count();
   const auto now_us = env_.monotonic_us();
-  while (next < ops.size() && !processor_.is_budget_spent() && apply(ops[next])) {
+  while (next < ops.size() && !processor_.is_budget_spent() && apply(ops[next], now_us)) {
     ++next;
     next_item_ = 0;
   }
   if (const auto last = processor_.database().zxid(); last > before) stats_.committed.add({last, now_us, now_us});
-  checkpoints_.after_applying(processor_.database(), before, znodes_before, now_us);
   found_ensemble();
   if (role_ == commit::role::leading) processor_.bind_instances(env_.wall_ms(), effects_);
   dispatch();
@@ -302,12 +300,16 @@ bool commit_actor::run_local(std::vector<zab::local_op>& ops, std::size_t& next)
   return next == ops.size();
 }
 
-bool commit_actor::apply(zab::local_op& op) {
+bool commit_actor::apply(zab::local_op& op, std::int64_t now_us) {
   if (auto* d = std::get_if<zab::deliver>(&op)) {
     if (is_tree_released_) return true;  // The new tree contains these transactions.
-    checkpoints_.before_applying(processor_.database(), d->committed, next_item_ == 0);
-    if (next_item_ == 0) subtree_copies_.before_applying(processor_.database(), d->committed);
-    next_item_ = processor_.on_committed(d->committed, effects_, next_item_);
+    const auto& db = processor_.database();
+    const auto first = next_item_;
+    const auto znodes_before = db.node_count();
+    checkpoints_.before_applying(db);
+    if (first == 0) subtree_copies_.before_applying(db, d->committed);
+    next_item_ = processor_.on_committed(d->committed, effects_, first);
+    checkpoints_.after_applying(db, std::span(d->committed).subspan(first, next_item_ - first), znodes_before, now_us);
     return next_item_ == d->committed.size();
   }
   if (auto* a = std::get_if<zab::answer>(&op)) {

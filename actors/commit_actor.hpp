@@ -94,7 +94,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void on_local(const boxed<msg::local>&);
   /// Both return false if the budget was spent before they finished.
   bool run_local(std::vector<zab::local_op>&, std::size_t& next);
-  bool apply(zab::local_op&);
+  bool apply(zab::local_op&, std::int64_t now_us);
   void on_role(const zab::role_change&);
   void release_tree();
   void on_replaced(std::unique_ptr<tree::database>);

@@ -85,16 +85,10 @@ bool checkpoint_policy::spool_if_outrun(const tree::database& db) {
   return true;
 }
 
-void checkpoint_policy::before_applying(const tree::database& db, const log_records& batch, bool is_first_step) {
-  schedule_.note_tree_size(db.memory_bytes());
-  if (is_first_step) schedule_.applied(batch);
-}
-
-void checkpoint_policy::after_applying(const tree::database& db, zxid_t zxid_before, std::size_t znodes_before,
-                                       std::int64_t now_us) {
+void checkpoint_policy::after_applying(const tree::database& db, std::span<const log_record> applied,
+                                       std::size_t znodes_before, std::int64_t now_us) {
+  schedule_.applied(applied);
   deletes_.on_applied(znodes_before, db.node_count(), now_us);
-  // The schedule counted this whole batch at its start. Its deletes may need several checkpoints, so ask for another one.
-  if (deletes_.wants_checkpoint() && db.zxid() > zxid_before) schedule_.continues();
 }
 
 void checkpoint_policy::on_free_memory(std::size_t free_bytes) {

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 
 #include "cluster/health/disk_budget.hpp"
 #include "persistence/checkpoint/change_collector.hpp"
@@ -58,10 +59,12 @@ class checkpoint_policy {
   /// No transaction should be applied for now, because too many deletes are not in a checkpoint yet (delete_pacer.hpp).
   bool holds_back_deletes(std::int64_t now_us) const { return !has_snapshot_queued_ && deletes_.holds_back(now_us); }
 
-  /// Call this before each step that applies records of `batch`. `is_first_step`: none of them has been applied yet.
-  void before_applying(const tree::database&, const log_records& batch, bool is_first_step);
-  /// Call this after each such step, with the state of the tree before it.
-  void after_applying(const tree::database&, zxid_t zxid_before, std::size_t znodes_before, std::int64_t now_us);
+  /// Call this before each step that applies records.
+  void before_applying(const tree::database& db) { schedule_.note_tree_size(db.memory_bytes()); }
+  /// Call this after each such step. The schedule compares the bytes of the records with the changes of the tree, so `applied` must
+  /// not include the rest of a batch.
+  void after_applying(const tree::database&, std::span<const log_record> applied, std::size_t znodes_before,
+                      std::int64_t now_us);
 
   /// A backup or a low disk asks for one checkpoint, which begins at once if it fits into `room_bytes`. False withdraws the request.
   void on_request(bool is_wanted, std::uint64_t room_bytes) { schedule_.want(is_wanted, room_bytes); }

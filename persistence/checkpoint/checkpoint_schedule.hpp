@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "cluster/health/disk_budget.hpp"
 #include "persistence/store/log_store.hpp"
@@ -28,7 +29,7 @@ class checkpoint_schedule {
  public:
   explicit checkpoint_schedule(checkpoint_limits l) : limits_(l) {}
 
-  void applied(const log_records& records) {
+  void applied(std::span<const log_record> records) {
     transactions_ += records.size();
     for (auto& r : records) {
       bytes_ += stored_bytes(r);

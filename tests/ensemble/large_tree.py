@@ -162,6 +162,7 @@ class LargeTree(unittest.TestCase):
         self.start(0.35, 400)
         self.finish_cheap_checkpoints()
         self.assertGreater(self.check_memory(), 400, "the checkpoint did not wait for a long log")
+        self.assertEqual(self.nodes.fresh_metrics(OBSERVER)["checkpoints_total"], 0, "the joining node did not wait for a long log")
 
     def test_a_process_that_has_mapped_the_checkpoint_keeps_it_across_a_rewrite(self):
         self.start(0.1, 400)

@@ -28,11 +28,11 @@ struct checkpointed_tree {
   }
   template <class Change>
   void apply(const Change& change, std::size_t log_bytes) {
-    const auto zxid_before = db.zxid();
+    const log_record record{db.zxid() + 1, shared_bytes::copy_of(std::string(log_bytes, 'x'))};
     const auto znodes_before = db.node_count();
-    policy.before_applying(db, {{zxid_before + 1, shared_bytes::copy_of(std::string(log_bytes, 'x'))}}, true);
-    applier{db}(zxid_before + 1, 1, {change});
-    policy.after_applying(db, zxid_before, znodes_before, now_us);
+    policy.before_applying(db);
+    applier{db}(record.zxid, 1, {change});
+    policy.after_applying(db, {&record, 1}, znodes_before, now_us);
   }
   static std::string path(int index) { return "/" + std::to_string(index); }
   void create(int count, std::size_t bytes = 10) {
