@@ -36,6 +36,9 @@ class ConsoleTest(harness.EnsembleTest):
     def go(self, where, node=None):
         self.page.open("http://127.0.0.1:%s/#/%s" % (self.ensemble.setting(node or self.node, "http-port"), where))
 
+    def wait_for_no_dialog(self):
+        self.page.wait_for("return !document.querySelector('dialog')", "the dialog is closed")
+
     def see(self, text, where="main"):
         self.page.wait_for("return document.querySelector(%r)?.innerText.includes(%r)" % (where, text), "the page says " + text)
 
@@ -154,6 +157,7 @@ class Tree(ConsoleTest):
         self.page.click("Save")
         self.see("was deleted and created again", "dialog")
         self.page.click("Cancel", "dialog")
+        self.wait_for_no_dialog()
         self.page.click("Edit")
         self.write("mine")
         self.page.click("Review changes")

@@ -20,9 +20,6 @@ class Editing(console.ConsoleTest):
         self.page.click("Save")
         self.wait_for_no_dialog()
 
-    def wait_for_no_dialog(self):
-        self.page.wait_for("return !document.querySelector('dialog')", "the dialog is closed")
-
     def test_refresh_finds_the_children_of_a_znode_that_had_none(self):
         client, path = self.open_znode(b"")
         self.see("svc", ".tree [aria-current]")

@@ -218,6 +218,7 @@ class Pages(console.ConsoleTest):
             for node in others:
                 self.ensemble.kill(node)
             self.ensemble.restart(stale)
+            harness.wait_until(lambda: harness.four_letter_word(self.ensemble.address(stale), "ruok"), "the node answers")
             self.go("backups", stale)
             self.see("Restorable", "#ranges")
             self.page.run("""const field = document.querySelector("[type=datetime-local]");

@@ -260,7 +260,7 @@ class FullVolume(SmallVolumes):
         self.ensemble.down()
         node = self.ensemble.spawn(1, subprocess.PIPE)
         self.ensemble.wait_for_all()
-        node.send_signal(signal.SIGSTOP)  # so that no write fails first
+        harness.pause_and_wait(node.pid)  # so that no write fails first
         self.leave_free(0)
         node.send_signal(signal.SIGBUS)
         node.send_signal(signal.SIGCONT)

@@ -96,12 +96,16 @@ class FindingTest(unittest.TestCase):
 
     def write(self, path):
         client = self.client()
-        client.create(path)
+        self.written = client.create(path, include_data=True)[1].czxid
         harness.close_client(client)
+
+    def are_equal_and_current(self, zxids):
+        """A status may be older than the last write, or than the end of its session."""
+        return len(set(zxids)) == 1 and int(zxids[0] or "0", 16) > self.written
 
     def stop_all_with_equal_data(self):
         self.write("/kept")
-        self.wait_for(lambda: len({node["zxid"] for node in self.status()["nodes"]}) == 1, "all nodes have the write")
+        self.wait_for(lambda: self.are_equal_and_current([node["zxid"] for node in self.status()["nodes"]]), "all nodes have the write")
         self.ensemble.down()
 
     def move_data(self, node):
@@ -490,7 +494,7 @@ class Backups(FindingTest):
     def wait_until_archived(self):
         def is_current():
             now = self.status()
-            return now["backups"]["healthy"] and now["backups"]["recovery_point"] == now["nodes"][0]["zxid"]
+            return now["backups"]["healthy"] and self.are_equal_and_current([now["backups"]["recovery_point"], now["nodes"][0]["zxid"]])
         self.wait_for(is_current, "everything is archived")
 
     def test_backups_are_configured_and_none_is_missed_before_it_is_due(self):

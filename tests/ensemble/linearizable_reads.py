@@ -1,6 +1,5 @@
 """Linearizable reads see every acknowledged write, and are not answered without a quorum."""
 
-import pathlib
 
 import harness
 import raw_client
@@ -24,10 +23,6 @@ class ForOneConnection(harness.EnsembleTest):
     def isro(self, node):
         return harness.four_letter_word(self.ensemble.address(node), "isro")
 
-    def is_paused(self, node):
-        threads = pathlib.Path("/proc/%d/task" % self.ensemble.pid(node))
-        return all("State:\tT" in status.read_text() for status in threads.glob("*/status"))
-
     def test_a_read_at_any_node_sees_the_last_write(self):
         clients = [self.client(node, auth_data=self.auth_data) for node in self.ensemble.nodes]
         path = self.place(clients[0])
@@ -45,7 +40,6 @@ class ForOneConnection(harness.EnsembleTest):
             for node in self.followers:
                 self.ensemble.pause(node)
                 self.addCleanup(self.ensemble.resume, node)
-            wait_until(lambda: all(map(self.is_paused, self.followers)), "the followers are paused")
             with self.assertRaises(raw_client.Closed):
                 reader.request(raw_client.GET_DATA, raw_client.path_and_watch("/"))
 

@@ -368,6 +368,7 @@ class Operations(harness.EnsembleTest):
 
     def test_a_counter_that_two_clients_raise_loses_nothing(self):
         path = self.a.create(self.home + "/counter", b"0")
+        self.b.sync(path)
         left = {self.a: 50, self.b: 50}
         while any(left.values()):
             for client in [c for c, n in left.items() if n]:

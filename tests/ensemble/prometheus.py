@@ -81,7 +81,7 @@ class Prometheus(harness.EnsembleTest):
         leader = self.ensemble.wait_for_all()
         harness.wait_until(lambda: self.values("up") == {1: 1, 2: 1, 3: 1}, "all nodes are scraped")
         harness.wait_until(lambda: self.values("troupe_leading == 1") == {leader: 1}, "it knows the leader")
-        self.assertGreater(self.values("znode_count")[leader], 1)
+        self.assertGreater(harness.wait_until(lambda: self.values("znode_count").get(leader), "it has the leader's znodes"), 1)
         follower = self.ensemble.followers()[0]
         self.ensemble.kill(follower)
         harness.wait_until(lambda: self.values("up == 0") == {follower: 0}, "it knows who is down")

@@ -15,7 +15,8 @@ from raw_client import (
 
 
 class Sessions(harness.EnsembleTest):
-    settings = {"tick": "500ms"}
+    # A raw client sends no ping while it waits for a reply, so one slow sync would end a session of two ticks.
+    settings = {"tick": "500ms", "min-session-timeout": "3s"}
 
     def setUp(self):
         self.observer = self.client()
@@ -63,8 +64,9 @@ class Sessions(harness.EnsembleTest):
 
     def test_a_silent_session_expires_in_time_with_its_ephemerals_and_their_watches(self):
         silent = self.raw(2, timeout_ms=self.min_ms)
-        paths = [self.ephemeral(silent, "e%d" % i) for i in range(5)]
-        since = time.monotonic()
+        paths = [self.ephemeral(silent, "e%d" % i) for i in range(4)]
+        since = time.monotonic()  # The arrival of the last request renews the session, not its reply.
+        paths.append(self.ephemeral(silent, "e4"))
         self.observer.sync(self.home)
         events = []
         for path in paths:
@@ -241,7 +243,6 @@ class SessionsAndDeadNodes(harness.EnsembleTest):
             return None
         except SessionExpiredError:
             raise AssertionError("the session expired")
-
 
 
 @harness.needs_processes

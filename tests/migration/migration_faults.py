@@ -43,7 +43,7 @@ class Faults(MigrationCase):
         proxy = recorder.Recorder()
         self.addCleanup(proxy.close)
         trap = proxy.add_port([self.zookeeper.address(self.leader)], SealTrap)
-        trap.on_seal = lambda: self.zookeeper.signal(signal.SIGSTOP, *self.followers)
+        trap.on_seal = lambda: self.zookeeper.pause(*self.followers)
         command = self.troupe.begin("cutover", "--zookeeper=" + trap.connect)
         self.addCleanup(command.__exit__, None, None, None)
         self.addCleanup(command.kill)

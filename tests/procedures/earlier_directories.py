@@ -1,5 +1,7 @@
 """Nodes go back to directories that they had before."""
 
+import struct
+
 import harness
 from remedies import IS_TROUPE, follow_first_remedy, wait_until_healthy
 from scenario import DiskSnapshot, Scenario
@@ -64,9 +66,10 @@ class EarlierDirectories(Scenario):
             snapshots.append(DiskSnapshot(ensemble, node))
         self.create(ensemble, "/app/mistake")
         if IS_TROUPE:
-            before = reached.read_bytes()
-            self.create(ensemble, "/other/last")
-            ensemble.wait_for(lambda: reached.read_bytes() != before, "node 3 has heard of later writes")
+            last = self.create(ensemble, "/other/last")
+            # The file has a header of 6 bytes, and then the id and zxid of each voter.
+            ensemble.wait_for(lambda: any(zxid >= last for _, zxid in struct.iter_unpack("=Bq", reached.read_bytes()[6:])),
+                              "node 3 has heard of later writes")
         ensemble.kill()
         heard = IS_TROUPE and reached.read_bytes()
         for snapshot in snapshots:

@@ -93,7 +93,7 @@ class StandbySite(Scenario):
             wait_for_finding(self.place(node), "node-fenced", node=node)
 
         # The fence holds without the second site.
-        sites.signal(signal.SIGSTOP, *second)
+        sites.pause(*second)
         sites.kill(*first)
         logs = [sites.server_log(node).from_now() for node in first]
         sites.start(*first)

@@ -25,8 +25,8 @@ sys.path.insert(0, str(SOURCE / "tests/support"))  # other folders import this f
 
 import ports  # noqa: E402
 from metrics import Metrics, Values, parse_metrics  # noqa: E402
-from processes import (PATIENCE_S, alive, end_processes_of, kill_and_wait, processes_of, start_guard,  # noqa: E402
-                       wait_until)
+from processes import (PATIENCE_S, alive, end_processes_of, kill_and_wait, pause_and_wait, processes_of,  # noqa: E402
+                       start_guard, wait_until)
 from reporting import ReportingResult  # noqa: E402
 from server_log import ServerLog  # noqa: E402
 from waiting import wait_for_value  # noqa: E402
@@ -294,7 +294,7 @@ class Ensemble(Nodes, External):
         os.kill(pid, number)
 
     def pause(self, node):
-        self.signal(node, signal.SIGSTOP)
+        pause_and_wait(self.pid(node))
 
     def resume(self, node):
         self.signal(node, signal.SIGCONT)

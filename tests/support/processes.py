@@ -44,13 +44,28 @@ def processes_of(directory, argument=None):
     return found
 
 
+def _state(task: str) -> str:
+    """The letter of a process or thread in /proc. One that is gone counts as dead."""
+    try:
+        with open(task + "/stat") as f:
+            return f.read().rsplit(")", 1)[1].split()[0]
+    except OSError:
+        return "X"
+
+
 def alive(pid):
     """A zombie is not: it waits for its parent only."""
-    try:
-        with open("/proc/%d/stat" % pid) as f:
-            return f.read().rsplit(")", 1)[1].split()[0] not in "ZX"
-    except OSError:
-        return False
+    return _state("/proc/%d" % pid) not in "ZX"
+
+
+def pause_and_wait(*pids: int) -> None:
+    """After SIGSTOP the threads of a process go on working until the one that takes the signal gets a CPU."""
+    for pid in pids:
+        assert pid > 0, "the process does not run"
+        os.kill(pid, signal.SIGSTOP)
+    for pid in pids:
+        wait_until(lambda: all(_state(thread) in "TtZX" for thread in glob.glob("/proc/%d/task/*" % pid)),
+                   "all threads of %d have stopped" % pid, pause_s=0.001)
 
 
 def kill_and_wait(*pids):

@@ -47,13 +47,16 @@ class DiskSnapshot:
         self._ensemble, self._node = ensemble, node
         folder = pathlib.Path(tempfile.mkdtemp(prefix="snapshot-", dir=ensemble.directory))
         self._contents, self._inodes = folder / "contents", folder / "inodes"
-        ensemble.signal(signal.SIGSTOP, node)
+        ensemble.pause(node)
+        # The node's backup process renames files in the data directory.
+        workers = harness.processes_of(ensemble.path(node), "serve") if ensemble.runs(node) else []
         try:
-            if ensemble.runs(node):
-                os.waitid(os.P_PID, ensemble.pid(node), os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            harness.pause_and_wait(*workers)
             run("cp", "-a", ensemble.data(node), self._contents)
             run("cp", "-a", "--link", ensemble.data(node), self._inodes)
         finally:
+            for worker in workers:
+                os.kill(worker, signal.SIGCONT)
             ensemble.signal(signal.SIGCONT, node)
 
     def copy_to(self, ensemble: ZooServers, node: int) -> None:
@@ -114,11 +117,12 @@ class Scenario(unittest.TestCase):
         client.start(timeout=harness.PATIENCE_S)
         return client
 
-    def create(self, ensemble: ZooServers, path: str) -> None:
-        """In a session of its own, because a server that was rolled back refuses clients that have seen later writes."""
+    def create(self, ensemble: ZooServers, path: str) -> int:
+        """Returns the zxid. It writes in a session of its own, because a server that was rolled back refuses clients that have seen later writes."""
         client = self.client(ensemble)
-        client.create(path, makepath=True)
+        zxid = client.create(path, makepath=True, include_data=True)[1].czxid
         harness.close_client(client)
+        return zxid
 
     def assert_children(self, ensemble: ZooServers, path: str, expected: Iterable[str]) -> None:
         """At every node."""

@@ -141,6 +141,9 @@ class ZooServers(harness.Servers):
         for node in filter(self.runs, nodes or self.nodes):
             self._processes[node].send_signal(number)
 
+    def pause(self, *nodes: int) -> None:
+        harness.pause_and_wait(*(self._processes[node].pid for node in filter(self.runs, nodes or self.nodes)))
+
     def kill(self, *nodes: int) -> None:
         self.stop(*nodes, number=signal.SIGKILL)
 

@@ -322,7 +322,7 @@ class GracefulStop(ScheduledBackups):
         self.wait_until("the upload", started.exists)
         worker, command = self.backup_process(), int(started.read_text())
         self.addCleanup(lambda: harness.alive(command) and os.killpg(command, signal.SIGKILL))
-        os.kill(worker, signal.SIGSTOP)  # Now the process can end neither itself nor its command.
+        harness.pause_and_wait(worker)  # Now the process can end neither itself nor its command.
         self.ensemble.kill(1)
         self.wait_until("the end of both processes", lambda: not harness.alive(worker) and not harness.alive(command))
         spool = pathlib.Path(self.ensemble.data(1), "spool")
@@ -335,7 +335,7 @@ class GracefulStop(ScheduledBackups):
         self.start()
         self.archive(self.client())
         worker = self.backup_process()
-        os.kill(worker, signal.SIGSTOP)
+        harness.pause_and_wait(worker)
         self.stop(1)
         self.assertIn(f"stopping before the backup process {worker} has ended, so it is killed", self.ensemble.server_log().flushed())
         self.wait_until("the end of the backup process", lambda: not harness.alive(worker))

@@ -45,7 +45,7 @@ class FaultyOperations(ScheduledBackups):
         self.start_with(put=f"test ! -f {self.repository}/%f && cp %p {self.repository}/%f")
         client = self.client()
         self.assertEqual(self.wait_for_failure("does not overwrite")["severity"], "warning")
-        self.archive(client, b"production")
+        self.wait_for_metric("backup_archived_zxid", at_least=self.archive(client, b"production"))  # It needs the base backup too.
         self.wait_until("the first lease", lambda: self.files("lease.json"))
         self.ensemble.kill(1)
         shutil.copytree(self.ensemble.data(1), self.ensemble.path(1, "copy"))

@@ -146,6 +146,7 @@ class ByCommands(BackupTest):
         self.assertLess(self.kept_up_to((config,)), last)
         (self.dir / "gone").unlink()
         self.wait_until("the rest", lambda: self.kept_up_to((config,)) >= last)
+        self.ensemble.wait_for_metric(1, "backup_archived_zxid", at_least=last)  # `cp` may still be writing the file that is listed.
 
         self.assertNotIn("data.mdb", (self.dir / "open").read_text(), "a command has the node's database open")
         policy = int((self.dir / "stat").read_text().split()[40])

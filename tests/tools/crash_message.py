@@ -8,6 +8,8 @@ from single_node import SingleNodeTest
 class CrashMessage(SingleNodeTest):
     def dies_of(self, number):
         node = self.start()
+        self.session()  # Its transaction follows those of the start, whose lines must not come after the message.
+        self.log.flushed()
         node.send_signal(number)
         self.assertEqual(node.wait(60), -number)
         last = self.log.flushed().splitlines()[-1]

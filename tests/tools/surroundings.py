@@ -174,7 +174,7 @@ members = [{{id = 1, address = "127.0.0.1:{base + 500}"}}, {{id = 2, address = "
         for xid in ask_often(reader, 128):
             self.assertEqual(reader.reply(xid)[0], 0)
         greedy = [connected() for _ in range(200)]
-        node.send_signal(signal.SIGSTOP)  # so that it finds all their requests at once
+        harness.pause_and_wait(node.pid)  # so that it finds all their requests at once
         for client in greedy:
             ask_often(client, 10)
         node.send_signal(signal.SIGCONT)
