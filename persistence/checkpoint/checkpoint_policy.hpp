@@ -61,8 +61,8 @@ class checkpoint_policy {
 
   /// Call this before each step that applies records.
   void before_applying(const tree::database& db) { schedule_.note_tree_size(db.memory_bytes()); }
-  /// Call this after each such step. The schedule compares the bytes of the records with the changes of the tree, so `applied` must
-  /// not include the rest of a batch.
+  /// Call this after each such step. `applied` holds only the records that this step applied, because the schedule compares their
+  /// bytes with the number of changed znodes.
   void after_applying(const tree::database&, std::span<const log_record> applied, std::size_t znodes_before,
                       std::int64_t now_us);
 

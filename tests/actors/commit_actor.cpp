@@ -25,8 +25,9 @@ log_record session_opened(std::uint32_t counter) {
 
 /// The test stands for all other actors.
 struct commit_fixture {
-  explicit commit_fixture(std::size_t snapshot_distance_bytes) {
+  explicit commit_fixture(std::size_t snapshot_distance_bytes, std::uint64_t step_work = node_config{}.step_work) {
     node_config c;
+    c.step_work = step_work;
     c.snapshot_distance_bytes = snapshot_distance_bytes;
     commit_recipients to;
     to.supervisor = test;
@@ -80,6 +81,20 @@ TEST_CASE("a checkpoint begins after snapshot-distance-bytes of log, and again w
   CHECK(f.begun(f.delivered(3, 3)) == zxids{make_zxid(1, 3)});
   CHECK(f.begun(f.delivered(4, 9)).empty());
   CHECK(f.begun(msg::checkpoint_accepted{}) == zxids{make_zxid(1, 9)});
+}
+
+TEST_CASE("the records of a batch count towards a checkpoint only once they are applied") {
+  commit_fixture f(3 * persistence::stored_bytes(session_opened(1)), 1);
+  const auto next_checkpoint = [&] {
+    zxid_t zxid = 0;
+    f.self->receive_while([&] { return zxid == 0; })(
+        unbox([&](boxed<msg::checkpoint>& m) { zxid = m->changes.zxid(); }, [](boxed<msg::session_changes>&) {}));
+    return zxid;
+  };
+  f.self->send(f.commit, box(f.delivered(1, 6)));
+  REQUIRE(next_checkpoint() == make_zxid(1, 3));
+  f.self->send(f.commit, box(msg::checkpoint_accepted{}));
+  CHECK(next_checkpoint() == make_zxid(1, 6));
 }
 
 TEST_CASE("a checkpoint begins at once when the disk becomes low, if there is something to write") {

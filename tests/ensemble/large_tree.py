@@ -149,6 +149,7 @@ class LargeTree(unittest.TestCase):
         limit_mib = min(MEMORY_MIB, 1.2 * running.mib)
         self.check_backup()
         self.check_start(limit_mib)
+        self.finish_cheap_checkpoints()
         for _ in range(multis // 2):
             self.update()
         self.check_join(limit_mib)
@@ -162,7 +163,7 @@ class LargeTree(unittest.TestCase):
         self.start(0.35, 400)
         self.finish_cheap_checkpoints()
         self.assertGreater(self.check_memory(), 400, "the checkpoint did not wait for a long log")
-        self.assertEqual(self.nodes.fresh_metrics(OBSERVER)["checkpoints_total"], 0, "the joining node did not wait for a long log")
+        self.assertEqual(self.nodes.fresh_metrics(OBSERVER)["checkpoints_total"], 0, "the joining node wrote a checkpoint too early")
 
     def test_a_process_that_has_mapped_the_checkpoint_keeps_it_across_a_rewrite(self):
         self.start(0.1, 400)
