@@ -959,7 +959,12 @@ void ensemble::on_fatal(node& n, const msg::fatal& fatal) {
     if (damage == persistence::damage::none) return;
     m.refused = m.decides_alone;  // it has nobody to heal with
     m.on_disk.heal();
-    if (!m.refused) persistence::note_damage(small_storage(id).directory, damage, m.on_disk.medium());
+    if (m.refused) return;
+    try {
+      persistence::note_damage(small_storage(id).directory, damage, m.on_disk.medium());
+    } catch (const persistence::storage_error&) {
+      world_.count("no room to record a repair");  // The node has exited, and its next start meets the cause again.
+    }
   });
 }
 

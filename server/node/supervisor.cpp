@@ -39,6 +39,18 @@ void log_reason_for_stop(const msg::fatal& reason, bool repairs) {
     spdlog::warn(fmt::format("{}. The node restarts, and repairs this from its peers", reason.corruption));
 }
 
+/// The disk may be full or failing. An exception would end the supervisor, and the process would then never exit.
+bool prepare_repair(supervisor_files& files, persistence::damage what) {
+  try {
+    files.store_damage(what);
+    return true;
+  } catch (const std::exception& e) {
+    spdlog::critical(
+        fmt::format("stopping instead of restarting, because the repair cannot be recorded: {}", e.what()));
+    return false;
+  }
+}
+
 }  // namespace
 
 supervisor::supervisor(caf::actor_config& cfg, caf::execution_unit* host, node_id self, bool decides_alone,
@@ -79,9 +91,7 @@ caf::behavior supervisor::make_behavior() {
         if (!stopping_) log_reason_for_stop(*m, repairs);
         stop(1);
         // The end of the actor that threw may have been heard of before.
-        if (!repairs) return;
-        files_.store_damage(m->damage);
-        if (code_ == 1) code_ = starts_again;
+        if (repairs && prepare_repair(files_, m->damage) && code_ == 1) code_ = starts_again;
       },
       [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({self_}); },
       [this](boxed<msg::shut_down>& m) {
