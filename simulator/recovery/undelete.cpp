@@ -14,9 +14,15 @@ namespace {
 /// Stands in for the first session of `undelete`, with the last transaction of any client.
 class observed_ensemble final : public backup::running_ensemble {
  public:
-  observed_ensemble(const observer& seen, command_machine& machine, undelete_oracle& judge)
-      : seen_(seen), machine_(machine), judge_(judge) {}
-  zxid_t committed_zxid() override { return seen_.last_committed(); }
+  observed_ensemble(const observer& seen, const node& leader, command_machine& machine, undelete_oracle& judge)
+      : seen_(seen), leader_(leader), machine_(machine), judge_(judge) {}
+  /// A real `sync` waits for all that the leader has proposed. That matters for a single voter, whose whole log `backup now` takes.
+  zxid_t committed_zxid() override {
+    const auto boot = leader_.boot;
+    const auto proposed = leader_.up && leader_.decides_alone ? leader_.zab->last_logged() : 0;
+    while (leader_.up && leader_.boot == boot && seen_.last_committed() < proposed) idle_ms(1);
+    return seen_.last_committed();
+  }
   backup::own_transaction log_own_transaction() override {
     judge_.on_catch_up();
     const auto& all = seen_.committed();
@@ -32,6 +38,7 @@ class observed_ensemble final : public backup::running_ensemble {
 
  private:
   const observer& seen_;
+  const node& leader_;
   command_machine& machine_;
   undelete_oracle& judge_;
 };
@@ -86,7 +93,7 @@ void recovery_operator::undelete() {
       if (found == nullptr) return {zk::err::no_node};
       return {zk::err::ok, served->stat_of(*found)};
     });
-    observed_ensemble running(nodes_.watch(), machine, judge);
+    observed_ensemble running(nodes_.watch(), leader, machine, judge);
     history.catch_up(running);
     const auto plan = history.plan();
     judge.require_state(plan);
