@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25...4.4)
-project(troupe VERSION 0.11.0 LANGUAGES CXX)
+project(troupe VERSION 0.12.0 LANGUAGES CXX)
 
 # The installed headers stay within C++20, because the programs and plug-ins of users are compiled with it.
 set(CMAKE_CXX_STANDARD 23)
