@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Decides which files are new for the linters: those whose fingerprint baseline.txt lacks.
 
 Without an option, it reads the names of files from standard input, and prints the names of the new ones."""
@@ -15,6 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASELINE = ROOT / "tests/structure/baseline.txt"
 ENDINGS = (".cpp", ".hpp", ".py", ".go", ".java")
 OWN_INCLUDE = re.compile(r'^#include "(.*)".*\n', re.M)
+SHEBANG = re.compile(r"\A#!.*")
 
 
 def output_of(*command: str) -> str:
@@ -22,7 +23,8 @@ def output_of(*command: str) -> str:
 
 
 def fingerprint(text: str) -> str:
-    """The same for a file that has moved, or whose included files have."""
+    """The same for a file that has moved, or whose included files have, or that names another interpreter."""
+    text = SHEBANG.sub("", text)
     included = sorted(os.path.basename(name) for name in OWN_INCLUDE.findall(text))
     return hashlib.sha256(" ".join(included + OWN_INCLUDE.sub("", text).split()).encode()).hexdigest()[:12]
 
