@@ -17,7 +17,7 @@ read_release_arguments() {
   for word in "$@"; do
     case "$command $word" in
       *" --plain") preset=release executable=build/troupe ;;
-      *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart" | *" arm64") parts+=("$word") ;;
+      *" deb" | *" archive" | *" client" | *" rpm" | *" image" | *" chart") parts+=("$word") ;;
       "release compose" | "release disks" | "release embedded" | "release kubelet" | "release sbom" | "release publish") parts+=("$word") ;;
       "package "*[!0-9]*) refuse_argument "$word" ;;
       "package "[1-9]*) package_release=$word ;;
@@ -41,27 +41,8 @@ install_for_parts() {
   ! has_part deb || needed+=(dpkg-dev file)
   ! has_part rpm || needed+=(rpm)
   ! has_part image || needed+=(buildah "${image_packages[@]}")
-  ! has_part arm64 || needed+=(g++-aarch64-linux-gnu)
   install_packages "${needed[@]}"
-  # The packages run with Debian's libstdc++, which lacks symbols that a newer compiler in PATH would use.
-  export CXX=/usr/bin/g++
   ! has_part chart || require_from_conda helm helm kubernetes-helm
-}
-
-pack_arm64() {
-  local sysroot=build/arm64-sysroot name libraries=(libstdc++6)
-  for name in "${build_packages[@]}"; do
-    [[ $name != *-dev ]] || libraries+=("$name")
-  done
-  # The archive must get the security updates of its libraries.
-  if [ -z "$(find $sysroot/complete -mtime -1 2> /dev/null)" ]; then
-    rm -rf $sysroot build/arm64
-    packaging/bundle/arm64-sysroot $sysroot "${libraries[@]}" "${image_packages[@]}"
-  fi
-  build arm64 troupe
-  local options=(--build=build/arm64 --executable=build/arm64/troupe --to="$artifacts" --machine=aarch64 --sysroot="$sysroot" --native="$executable")
-  packaging/bundle/pack archive "${options[@]}"
-  ! has_part image || packaging/bundle/pack image "${options[@]}"
 }
 
 pack_parts() {
@@ -86,7 +67,6 @@ pack_parts() {
         packaging/bundle/pack-client --build=build/"$preset" --to="$artifacts"
         ;;
       chart) build/helm/bin/helm package packaging/helm --destination "$artifacts" ;;
-      arm64) pack_arm64 ;;
       *) packaging/bundle/pack "$part" --build=build/"$preset" --executable="$executable" --to="$artifacts" --release="$package_release" ;;
     esac
   done
@@ -199,7 +179,6 @@ release() {
   if has_part deb || has_part rpm; then needed+=(mmdebstrap systemd-container openssh-client); fi
   ! has_part disks || needed+=(e2fsprogs xfsprogs)
   ! has_part client || needed+=(clang libgtest-dev)
-  ! has_part arm64 || needed+=(qemu-user)
   step "install"
   install_for_parts "${needed[@]}"
   [[ $tests != *chart* && $tests != *kubelet* ]] || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client kubernetes-node etcd

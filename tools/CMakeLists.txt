@@ -38,6 +38,7 @@ function(troupe_executable name library)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${TROUPE_EXECUTABLE_DIRECTORY})
   # Otherwise CMake pads the RUNPATH for the installation with an empty entry, which makes the loader search the working directory.
   set_target_properties(${name} PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
+  troupe_use_private_libraries(${name})
   install(TARGETS ${name} RUNTIME COMPONENT troupe)
 endfunction()
 

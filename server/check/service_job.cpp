@@ -97,17 +97,7 @@ class job_unit {
     text += "StandardOutput=file:" + private_file("output", "") + "\n";
     text += "StandardError=file:" + private_file("errors", "") + "\n";
     for (const auto& one : job.folders) text += bind_line(one);
-    auto program = job.program;
-    if (program.empty()) {
-      const auto bundle = bundle_directory();
-      const auto place = folder_ / "troupe";
-      if (bundle.empty())
-        private_file("troupe", "");
-      else
-        std::filesystem::create_directory(place);
-      text += bind_line({bundle.empty() ? own_program() : bundle, place});
-      program = bundle.empty() ? place : place / own_program().lexically_relative(bundle);
-    }
+    const auto program = job.program.empty() ? bind_own_program(text) : job.program;
     text += "ExecStart=" + program.string() + " " + joined(job.arguments, " ", exec_word) + "\n";
     // The copy keeps the mode, because the lines of a private drop-in may have secrets.
     std::filesystem::copy_file(private_file("unit", text), runtime_units_folder / name());
@@ -126,6 +116,33 @@ class job_unit {
     std::filesystem::permissions(path, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
     if (!(stream << content << std::flush)) throw std::runtime_error("cannot write " + path.string());
     return path.string();
+  }
+
+  /// The service's user can enter it, whatever the caller's umask is.
+  std::filesystem::path public_folder(const std::string& name) const {
+    const auto path = folder_ / name;
+    std::filesystem::create_directory(path);
+    std::filesystem::permissions(path, std::filesystem::status(folder_).permissions());
+    return path;
+  }
+
+  /// Adds the lines that mount this program and its libraries. Returns the path at which the job sees the program.
+  std::filesystem::path bind_own_program(std::string& unit_text) {
+    const auto program = own_program();
+    if (const auto bundle = bundle_directory(); !bundle.empty()) {
+      const auto place = public_folder("troupe");
+      unit_text += bind_line({bundle, place});
+      return place / program.lexically_relative(bundle);
+    }
+    // The program's RUNPATH is $ORIGIN/../lib/troupe. A copy without that folder runs with the libraries of the system.
+    if (const auto libraries = program.parent_path().parent_path() / "lib/troupe"; std::filesystem::exists(libraries)) {
+      public_folder("lib");
+      unit_text += bind_line({libraries, public_folder("lib/troupe")});
+    }
+    const auto place = public_folder("bin") / "troupe";
+    private_file("bin/troupe", "");
+    unit_text += bind_line({program, place});
+    return place;
   }
 
   /// Through a link, the name of the source needs no quoting.

@@ -23,7 +23,7 @@ NODES = (1, 2, 3)
 
 class ServiceEnsemble(SecuredEnsemble):
     def spawn(self, node, log, executable=None, environment=None):
-        return subprocess.Popen([self.directory + "/troupe", "node", "--config-file=" + self.path(node, "node.conf")], cwd=self.directory,
+        return subprocess.Popen([self.directory + "/bin/troupe", "node", "--config-file=" + self.path(node, "node.conf")], cwd=self.directory,
                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, user=NOBODY, group=NOBODY, extra_groups=[])
 
 
@@ -36,7 +36,7 @@ class UnableNodes(unittest.TestCase):
         self.addCleanup(e.close)
         self.enterContext(e.server_log().shown_on_failure())
         e.down()
-        shutil.copy(harness.EXECUTABLE, e.directory + "/troupe")  # The other user may have no access to the build.
+        harness.copy_executable(e.directory)
         self.repository = pathlib.Path(e.directory, "backups")
         self.repository.mkdir()
         for node in NODES:

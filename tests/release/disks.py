@@ -48,7 +48,7 @@ class VolumeTest(harness.CommandTest):
     def setUp(self):
         super().setUp()
         self.dir.chmod(0o755)
-        shutil.copy(harness.EXECUTABLE, self.dir / "troupe")  # The service's user may have no access to the build.
+        self.program = harness.copy_executable(self.dir)
         self.volume = self.dir / "volume"
         self.data = self.volume / "data"
         self.port = harness.free_ports(1)
@@ -75,7 +75,7 @@ class VolumeTest(harness.CommandTest):
 
     def spawn(self) -> None:
         with open(self.dir / "log", "ab") as log:
-            self.node = subprocess.Popen([self.dir / "troupe", "node", "--config-file=node.conf"], cwd=self.dir, stderr=log, **AS_SERVICE)
+            self.node = subprocess.Popen([self.program, "node", "--config-file=node.conf"], cwd=self.dir, stderr=log, **AS_SERVICE)
         self.addCleanup(self.node.wait)
         self.addCleanup(self.node.kill)
 

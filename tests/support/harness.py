@@ -48,6 +48,17 @@ def run(*arguments, timeout=120, cwd=None):
     return done.returncode, done.stdout, done.stderr
 
 
+def private_libraries():
+    return pathlib.Path(EXECUTABLE).resolve().parents[1] / "lib/troupe"
+
+
+def copy_executable(directory):
+    """Copies it with its libraries, for a user who may have no access to the build. Returns the copy."""
+    shutil.copytree(private_libraries(), pathlib.Path(directory, "lib/troupe"))
+    pathlib.Path(directory, "bin").mkdir()
+    return shutil.copy(EXECUTABLE, pathlib.Path(directory, "bin/troupe"))
+
+
 def environment_of_client(more):
     """Under ./dev tsan the nodes are looked at, not a program of the library: its actors are plain ones of CAF, whose library is not
     instrumented, so that every answer would pass for a race."""

@@ -108,6 +108,7 @@ class Automation(harness.CommandTest):
         shutil.copy(harness.SOURCE / "packaging/bundle/launcher", launcher)
         launcher.chmod(0o755)
         shutil.copy(system_loader, loader)
+        shutil.copytree(harness.private_libraries(), loader.parent, dirs_exist_ok=True)
         program.symlink_to(pathlib.Path(harness.EXECUTABLE).resolve())
         self.wipe_node_1_and_make_it_the_only_member()
         with open(nodes.path(1, "log"), "ab") as log:

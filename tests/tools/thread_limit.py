@@ -1,6 +1,5 @@
 """A node under a limit of processes, which counts threads too."""
 import os
-import shutil
 import subprocess
 import unittest
 
@@ -13,7 +12,7 @@ class ThreadLimit(SingleNodeTest):
     def test_the_node_names_the_limit_whichever_thread_fails_to_start(self):
         # The limit does not apply to root, and counts all processes of a user.
         user = 3_000_000 + self.port
-        program = shutil.copy(harness.EXECUTABLE, self.dir)
+        program = harness.copy_executable(self.dir)
         config = self.configure(f"http-port = {self.port + 1}")
         for path in self.dir, config:
             os.chown(path, user, user)
