@@ -156,10 +156,11 @@ void client::queue_request(std::int32_t xid, zk::op op, const std::function<void
 }
 
 bool client::add_identity(const client_options::identity& who) {
-  auto secret = who.credentials;
-  if (who.scheme == tree::operator_scheme)
-    secret = tree::operator_secret(secret, authenticate(tree::challenge_scheme, tree::challenge_request).body);
-  return authenticate(who.scheme, secret).error == zk::err::ok;
+  if (who.scheme != tree::operator_scheme) return authenticate(who.scheme, who.credentials).error == zk::err::ok;
+  const auto challenge = authenticate(tree::challenge_scheme, tree::challenge_request).body;
+  const auto proof = tree::operator_proof(who.credentials, challenge);
+  if (!proof) throw std::runtime_error(server_ + tree::no_challenge_text);
+  return authenticate(who.scheme, *proof).error == zk::err::ok;
 }
 
 client::reply client::authenticate(std::string_view scheme, std::string_view secret) {

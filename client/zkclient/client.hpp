@@ -106,6 +106,7 @@ class client {
   void ping();
 
   /// For the rest of the connection, beside those it has. False: the server refuses it, and closes the connection.
+  /// Throws if the scheme is "operator" and the server gives no challenge.
   bool add_identity(const client_options::identity&);
   /// Keeps the session alive for at most so long: until there was an event, a signal comes, or `other` can be read. Says whether
   /// it can.

@@ -68,7 +68,8 @@ struct settings {
   bool upgrades_local_sessions = false;  ///< until they create an ephemeral znode; else they can't
   level_t known = known_level;           ///< tests play older releases
   bool alone = false;                    ///< no other node can have what this one lacks
-  std::vector<std::string> operator_tokens{};  ///< each makes a superuser, by the scheme "operator"
+  std::vector<std::string> operator_tokens{};  ///< the proof of any makes a superuser, by the scheme "operator"
+  std::string http_token{};  ///< marks the connections of the node's own HTTP port; it never leaves the process
   std::string digest_algorithm = "sha1";       ///< OpenSSL's name
   bool accepts_digest = true;
   bool accepts_kerberos = false;    ///< somebody answers effects.kerberos

@@ -32,8 +32,9 @@ std::string numbered_challenge(std::string_view node_secret, std::uint64_t numbe
 
 }  // namespace
 
-std::string operator_secret(std::string_view token, std::string_view answer) {
-  return answer.starts_with(challenge_prefix) ? with_mac(token, answer) : std::string(token);
+std::optional<std::string> operator_proof(std::string_view token, std::string_view answer) {
+  if (!answer.starts_with(challenge_prefix)) return std::nullopt;
+  return with_mac(token, answer);
 }
 
 std::string operator_challenges::issue(std::string_view node_secret) {

@@ -2,10 +2,11 @@
 /// The login of the auth scheme "operator". A command proves that it has the token of `peer-secret`, without sending the token.
 ///
 /// The command asks a node for a challenge, and logs in with the proof for it. A node accepts the proof for each of its challenges
-/// once, so a recorded login is useless. A node of release 0.10 gives no challenge, and needs the token itself.
+/// once, so a recorded login is useless.
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,12 +16,17 @@ namespace troupe::tree {
 
 inline constexpr std::string_view operator_scheme = "operator";
 
-/// These credentials ask for a challenge. Every server accepts the scheme "ip" and ignores its secret, whereas a new scheme would make
-/// release 0.10 close the connection.
+/// These credentials ask for a challenge. ZooKeeper accepts the scheme "ip" and ignores its secret, so it answers without a challenge.
 inline constexpr std::string_view challenge_scheme = "ip", challenge_request = "troupe operator challenge";
 
-/// The secret to log in with. `answer` is the body of the reply to the request for a challenge.
-std::string operator_secret(std::string_view token, std::string_view answer);
+/// The secret to log in with. `answer` is the body of the reply to the request for a challenge. Nothing if it is not a challenge.
+std::optional<std::string> operator_proof(std::string_view token, std::string_view answer);
+
+/// Follows the address of such a server in an error.
+inline constexpr const char* no_challenge_text =
+    ": gives no challenge for the login with peer-secret, so it is not a node of Troupe. Check the address. For "
+    "ZooKeeper, give "
+    "--server without --config-file, --zoo-cfg or --dir";
 
 /// The node's side.
 class operator_challenges {

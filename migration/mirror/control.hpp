@@ -100,7 +100,7 @@ struct order {
     finish,   ///< ZooKeeper is stopped for good: append the tail, whose size is `offset`, and take over.
   };
   kind what = kind::status;
-  /// A superuser of the node: "digest" and "super:PASSWORD", or "operator" and the token of `peer-secret`.
+  /// A superuser of the node: "digest" and "super:PASSWORD", or "operator" and the proof of `peer-secret`.
   std::string scheme{}, secret{};
   std::int64_t lease_ms = 0;    ///< prepare: reconnections stay followers for so long; hold. At most ten minutes
   bool ignores_digest = false;  ///< prepare, finish: go on although the digests differ

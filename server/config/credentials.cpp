@@ -99,7 +99,7 @@ std::vector<std::string> link_secrets_of(const node_config& config) {
 
 std::vector<std::string> operator_secrets_of(const node_config& config) { return read_link_secrets(config, false); }
 
-const std::string& http_operator_token() {
+const std::string& http_port_token() {
   static const auto token = peer::new_secret();
   return token;
 }

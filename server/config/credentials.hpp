@@ -30,8 +30,8 @@ std::vector<std::string> link_secrets_of(const node_config&);
 /// The secrets that admit an operator at the client port. A single user of a section does not.
 std::vector<std::string> operator_secrets_of(const node_config&);
 
-/// The operator's token by which the HTTP port vouches for a superuser. It is random, and never leaves the process.
-const std::string& http_operator_token();
+/// The token by which the commit processor recognizes the HTTP port. It is random, and never leaves the process.
+const std::string& http_port_token();
 
 /// Whether a Kerberos principal is that of a single host. The nodes then have no key in common.
 bool is_host_principal(const std::string& principal);

@@ -15,7 +15,7 @@ constexpr std::int32_t session_timeout_ms = 30'000;
 /// The commit processor judges the credentials, as it does for every other port. An anonymous caller logs in too, because the
 /// token marks the connection as one that must stay open after a refusal.
 bool log_in(own_client& client, const identity& who) {
-  return client.add_identity({"http", http_operator_token() + '\n' + who.digest});
+  return client.add_identity({"http", http_port_token() + '\n' + who.digest});
 }
 
 }  // namespace

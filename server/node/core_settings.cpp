@@ -144,7 +144,7 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   s.takes_mirror_orders = c.mirrors();
   for (const auto& secret : operator_secrets_of(c))
     s.operator_tokens.push_back(peer::operator_token(secret, c.ensemble));
-  if (c.http_port != 0) s.operator_tokens.push_back(http_operator_token());
+  if (c.http_port != 0) s.http_token = http_port_token();
   return s;
 }
 

@@ -22,7 +22,7 @@ constexpr std::size_t most_tail_bytes = std::size_t{256} << 20;
 namespace {
 
 /// Sends the order with the first identity of the options, and returns the answer without its length. `send` makes one
-/// connection for the frame that it gets.
+/// connection for the frame that it gets. The answer is empty if the login needs a challenge, and the server gives none.
 template <class Order, class Send>
 std::string send_as_superuser(Order order, const zkclient::client_options& options, Send send) {
   const auto send_with = [&](std::string_view scheme, std::string_view secret) {
@@ -35,11 +35,9 @@ std::string send_as_superuser(Order order, const zkclient::client_options& optio
   };
   if (options.identities.empty()) return send_with("", "");
   const auto& who = options.identities.front();
-  // TLS hides the token. And a node of release 0.10 would carry out the request for a challenge if a superuser's certificate came with it.
-  const bool uses_tls = options.tls.is_used_at(parse_endpoint(options.servers).value_or(endpoint{}));
-  if (who.scheme != tree::operator_scheme || uses_tls) return send_with(who.scheme, who.credentials);
-  const auto answer = send_with(tree::challenge_scheme, tree::challenge_request);
-  return answer.empty() ? answer : send_with(who.scheme, tree::operator_secret(who.credentials, answer));
+  if (who.scheme != tree::operator_scheme) return send_with(who.scheme, who.credentials);
+  const auto proof = tree::operator_proof(who.credentials, send_with(tree::challenge_scheme, tree::challenge_request));
+  return proof ? send_with(who.scheme, *proof) : std::string();
 }
 
 }  // namespace

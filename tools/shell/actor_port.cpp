@@ -79,10 +79,12 @@ class actor_port_session {
       return request(zk::op::auth, body);
     };
     for (const auto& who : options.identities) {
-      auto secret = who.credentials;
+      std::optional secret = who.credentials;
       if (who.scheme == tree::operator_scheme)
-        secret = tree::operator_secret(secret, authenticate(tree::challenge_scheme, tree::challenge_request).body);
-      if (authenticate(who.scheme, secret).error != zk::err::ok)
+        secret =
+            tree::operator_proof(who.credentials, authenticate(tree::challenge_scheme, tree::challenge_request).body);
+      if (!secret) throw std::runtime_error(node.text() + tree::no_challenge_text);
+      if (authenticate(who.scheme, *secret).error != zk::err::ok)
         throw std::runtime_error(node.text() + ": refuses an identity of scheme " + who.scheme);
     }
   }

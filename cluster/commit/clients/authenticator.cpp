@@ -94,7 +94,7 @@ void authenticator::on_auth(connection& client, std::int32_t xid, std::string_vi
   // The node's HTTP port sends its token, a line feed, and its caller's "user:password".
   const auto token = secret.substr(0, secret.find('\n'));
   bool succeeded = false;
-  if (scheme == "http" && token.size() < secret.size() && is_operator_token(token)) {
+  if (scheme == "http" && token.size() < secret.size() && is_http_token(token)) {
     client.is_of_http_port = true;
     succeeded = log_in_http_caller(client, secret.substr(token.size() + 1), fx);
   } else {
@@ -147,18 +147,16 @@ bool authenticator::authenticate(connection& client, std::string_view scheme, st
     return add_identity(client, std::move(identity), fx);
   }
   if (scheme != tree::operator_scheme) return false;
-  // The commands of release 0.10 send the token itself.
-  const bool has_token =
-      is_operator_token(secret) || challenges_.accept(secret, settings_.nonce_secret, settings_.operator_tokens);
-  if (!has_token || !add_superuser(client, fx)) return false;
+  if (!challenges_.accept(secret, settings_.nonce_secret, settings_.operator_tokens)) return false;
+  if (!add_superuser(client, fx)) return false;
   client.is_operator = true;
   return true;
 }
 
-bool authenticator::is_operator_token(std::string_view secret) const {
-  return std::ranges::any_of(settings_.operator_tokens, [&](const std::string& token) {
-    return secret.size() == token.size() && CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0;
-  });
+bool authenticator::is_http_token(std::string_view secret) const {
+  const auto& token = settings_.http_token;
+  return !token.empty() && secret.size() == token.size() &&
+         CRYPTO_memcmp(secret.data(), token.data(), token.size()) == 0;
 }
 
 /// One connection serves many HTTP requests, and each request logs in anew. Its identities replace the earlier ones, so a reload

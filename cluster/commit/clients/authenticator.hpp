@@ -40,7 +40,7 @@ class authenticator {
 
  private:
   bool authenticate(connection&, std::string_view scheme, std::string_view secret, effects&);
-  bool is_operator_token(std::string_view) const;
+  bool is_http_token(std::string_view) const;
   bool log_in_http_caller(connection&, std::string_view login, effects&);
   bool is_sasl_login(const connection&, std::string_view login) const;
   bool add_sasl_identity(connection&, const std::string& user, effects&) const;

@@ -3,6 +3,7 @@
 #include "cluster/members/members_record.hpp"
 
 #include "cluster/members/member_lines.hpp"
+#include "cluster/tree/operator_login.hpp"
 #include "harness.hpp"
 
 using namespace troupe;
@@ -16,6 +17,13 @@ commit::settings with_operator() {
   return s;
 }
 
+err log_in_as_operator(client& c, std::string_view token) {
+  c.send(op::auth, body().i32(0).str(tree::challenge_scheme).str(tree::challenge_request), zk::xid_auth);
+  const auto challenge = c.take().value().frame.substr(16);  // It follows the header of the reply.
+  c.send(op::auth, body().i32(0).str("operator").str(tree::operator_proof(token, challenge).value()), zk::xid_auth);
+  return c.take()->error();
+}
+
 struct changing {
   changing() : e(3, with_operator()), c(e) {
     c.connect();
@@ -23,10 +31,7 @@ struct changing {
     for (node_id n : {1, 2, 3}) e.at(n).on_members({list.members});
     e.at(1).on_in_step({1, 2, 3});
   }
-  err sign_in(std::string_view token) {
-    c.send(op::auth, body().i32(0).str("operator").str(token), zk::xid_auth);
-    return c.take()->error();
-  }
+  err sign_in(std::string_view token) { return log_in_as_operator(c, token); }
   err reconfigure(std::string_view joining, std::string_view leaving, std::int64_t version = -1) {
     return c.call(op::reconfig, body().str(joining).str(leaving).str("").i64(version)).error();
   }
@@ -98,8 +103,7 @@ TEST_CASE_FIXTURE(
   CHECK(reconfigure("server.4=d:1:1", "") == err::new_config_no_quorum);
   client d(e);
   d.connect();
-  d.send(op::auth, body().i32(0).str("operator").str("nonsense"), zk::xid_auth);
-  CHECK(d.take()->error() == err::auth_failed);
+  CHECK(log_in_as_operator(d, "nonsense") == err::auth_failed);
 }
 
 TEST_CASE_FIXTURE(changing, "a change takes two transactions, and is answered with the new list") {
@@ -114,8 +118,7 @@ TEST_CASE_FIXTURE(changing, "a change takes two transactions, and is answered wi
   CHECK(begun->members.former.size() == 3);
   client other(e);
   other.connect();
-  other.send(op::auth, body().i32(0).str("operator").str("token"), zk::xid_auth);
-  other.take();
+  CHECK(log_in_as_operator(other, "token") == err::ok);
   CHECK(other.call(op::reconfig, body().str("").str("2").str("").i64(-1)).error() == err::reconfig_in_progress);
 
   e.end_member_change(begun->end);

@@ -1,6 +1,7 @@
 // The hold of `troupe migrate back`, as clients and the command see it.
 
 #include "cluster/commit/way_back_order.hpp"
+#include "cluster/tree/operator_login.hpp"
 #include "harness.hpp"
 
 using namespace troupe;
@@ -18,12 +19,16 @@ struct held_ensemble {
     e.allow_level(level);
     c.connect().call(op::create, create_body("/lock", "", 1));
   }
-  commit::way_back_answer order(commit::way_back_order given, const char* token = "token") {
-    given.scheme = "operator";
-    given.secret = token;
+  std::string send_order(commit::way_back_order given, std::string_view scheme, std::string_view secret) {
+    given.scheme = scheme;
+    given.secret = secret;
     client command(e, 2);
     command.frame(encode(given));
-    return commit::decode_way_back_answer(command.take().value().frame).value();
+    return command.take().value().frame;
+  }
+  commit::way_back_answer order(const commit::way_back_order& given, const char* token = "token") {
+    const auto proof = tree::operator_proof(token, send_order(given, tree::challenge_scheme, tree::challenge_request));
+    return commit::decode_way_back_answer(send_order(given, "operator", proof.value())).value();
   }
   tree::hold hold(std::uint64_t run = 1) {
     order({.what = order_kind::hold, .run = run, .servers = "zk:2181"});
