@@ -107,7 +107,6 @@ class connector_actor final : public caf::event_based_actor {
   }
 
   void on_caller(const caf::strong_actor_ptr& caller) {
-    keep_alive(caller->node());
     if (const auto number = watch_process(caller)) confirmations_.add_caller(*number);
   }
 
@@ -186,8 +185,7 @@ class connector_actor final : public caf::event_based_actor {
     // With this process's own node ID, CAF has returned whichever local actor has the ID of the published one.
     const bool is_own_node = peer == node();
     if (!published || (is_own_node && !is_random_actor_id(published.id())))
-      return fail_peer(where, "no registry is published at this port" + advice_for(peer));
-    keep_alive(peer);
+      return fail_peer(where, "no registry is published at this port");
     monitor(published);
     auto& process = peers_.at(where);
     process.receptionist = published;
@@ -208,8 +206,7 @@ class connector_actor final : public caf::event_based_actor {
     const auto found = attachments_.find(number);
     if (found == attachments_.end() || found->second.target) return;
     const auto where = found->second.to.address.text();
-    fail_peer(where,
-              "no answer of a registry within connect_timeout" + advice_for(peers_.at(where).receptionist.node()));
+    fail_peer(where, "no answer of a registry within connect_timeout");
   }
 
   void on_remote_message(const caf::strong_actor_ptr& sender, caf::message_id id, const caf::message& content) {
@@ -239,7 +236,7 @@ class connector_actor final : public caf::event_based_actor {
     auto& process = peers_.at(made.to.address.text());
     if (content.match_elements<std::string>())
       return fail(number, "the process refuses this program: " + content.get_as<std::string>(0));
-    if (!target) return fail(number, "the process does not run this actor" + advice_for(process.receptionist.node()));
+    if (!target) return fail(number, "the process does not run this actor");
     process.dialing.erase(number);
     if (const auto peer = watch_process(caf::actor_cast<caf::strong_actor_ptr>(process.receptionist)))
       confirmations_.add_receiver(*peer, made.to.address.text());
@@ -299,7 +296,7 @@ class connector_actor final : public caf::event_based_actor {
       const auto& [where, process] = *next++;
       if (!process.receptionist || process.receptionist.address() != ended) continue;
       if (is_lost) yield_next_dial(where, process);
-      fail_peer(std::string(where), "the connection was closed" + advice_for(ended.node()));
+      fail_peer(std::string(where), "the connection was closed");
     }
   }
 
@@ -344,25 +341,6 @@ class connector_actor final : public caf::event_based_actor {
         caf::make_message(caf::forward_atom::value, peer, caf::atom("TroupePing"), caf::message{}));
   }
 
-  /// Keeps the connection to this process open if the process sends no heartbeats.
-  void keep_alive(const caf::node_id& peer) {
-    if (peer == node() || is_prepared(peer) || !closes_silent_connections(system())) return;
-    if (pinged_.insert(peer).second) ping_later(peer);
-  }
-
-  void ping(const caf::node_id& peer) {
-    send_ping(peer, ++last_ticket_);
-    request(broker_, caf::infinite, caf::get_atom::value, peer)
-        .then([this](const caf::node_id& asked, const std::string&, std::uint16_t port) {
-          if (port != 0) return ping_later(asked);
-          pinged_.erase(asked);
-        });
-  }
-
-  void ping_later(const caf::node_id& peer) {
-    after(std::chrono::milliseconds(500), [peer](connector_actor& self) { self.ping(peer); });
-  }
-
   void send_from_return_address(const caf::actor& to, caf::message_id id, caf::message content) {
     if (to) to->enqueue(caf::actor_cast<caf::strong_actor_ptr>(return_address_), id, std::move(content), context());
   }
@@ -370,9 +348,6 @@ class connector_actor final : public caf::event_based_actor {
   void after(std::chrono::milliseconds delay, std::function<void(connector_actor&)> run) {
     clock().schedule_message(clock().now() + delay, caf::strong_actor_ptr(ctrl()), task_message(std::move(run)));
   }
-
-  /// Release 0.10.0 also runs without `prepare`.
-  static std::string advice_for(const caf::node_id& peer) { return is_prepared(peer) ? "" : node_id_advice; }
 
   std::unique_ptr<tcp_dialer> dialer_;
   const gatekeeper gate_;
@@ -385,7 +360,6 @@ class connector_actor final : public caf::event_based_actor {
   std::map<caf::actor_addr, std::set<ticket>> tickets_by_target_;
   std::map<std::string, peer_process> peers_;                ///< by HOST:PORT
   std::map<std::string, std::chrono::milliseconds> pauses_;  ///< before the next dial, by HOST:PORT
-  std::set<caf::node_id> pinged_;
   std::map<ticket, pinged_batch> batches_;  ///< by the number of their ping
   peer_confirmations confirmations_;
   std::map<caf::actor_addr, ticket> watched_;  ///< the peers of `confirmations_`

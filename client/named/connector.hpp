@@ -3,8 +3,7 @@
 ///
 /// Owns    one connection attempt for each address, the attachments of the proxies, and the monitors of their targets
 /// Takes   dials and drops of proxies; the replies and stop requests of offers
-/// Sends   pings to processes without heartbeats, whose connections CAF would otherwise close as silent; after plain messages, to learn
-///         whether they have arrived; and to all processes at a stop
+/// Sends   pings after plain messages, to learn whether they have arrived, and to all processes at a stop
 /// Exits   with its connector_owner
 
 #include <caf/actor.hpp>

@@ -154,7 +154,9 @@ class gatekeeper_actor final : public caf::event_based_actor {
 
   void on_node_without_revocations(const std::vector<std::string>& certificates) {
     for (const auto& certificate : certificates) rules_.on_no_revocation_list(certificate);
-    log_once("the nodes of release 0.10 cannot report revoked certificates, so only the ACLs apply; upgrade the nodes");
+    log_once(
+        "the nodes cannot report revoked certificates while they mirror ZooKeeper, so only the ACLs apply until the "
+        "cut-over");
   }
 
   void on_answer() {

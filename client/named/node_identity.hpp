@@ -5,10 +5,6 @@
 
 namespace troupe::named {
 
-inline constexpr const char* node_id_advice =
-    " (processes in containers can have the same CAF node ID, and then miss each other's messages: call "
-    "troupe::named::prepare in every program)";
-
 /// Whether the process with this node ID has called `prepare`.
 bool is_prepared(const caf::node_id&);
 bool closes_silent_connections(const caf::actor_system&);

@@ -100,10 +100,6 @@ class offer_actor : public recipes::recipe_actor {
   }
 
   void log_refusal(std::int32_t code) const {
-    if (code == static_cast<std::int32_t>(zk::err::invalid_acl))
-      return offer_.log(
-          "the ensemble refuses the ACL of its znode. A mirror of release 0.10 cannot copy the "
-          "ACL of the path. The znode then gets the client's default_acl, so set that to a valid ACL that protects it");
     const client::failure error(code, {}, {}, {});
     offer_.log("the ensemble refuses to change its znode: " + std::string(error.name()) + ", " + error.reason() +
                "; retrying");

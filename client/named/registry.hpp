@@ -19,8 +19,7 @@ namespace troupe::named {
 /// Loads caf::io::middleman, gives the actor system a random node ID, and turns on heartbeats. Returns its argument.
 ///
 /// CAF's own node ID is equal in containers that share a MAC address and a process ID, and such processes cannot reach the same peer.
-/// With the heartbeats, CAF closes each of its connections that is silent, by default for 4 s. The registry keeps its own connections to
-/// processes without heartbeats alive.
+/// With the heartbeats, CAF closes each of its connections that is silent, by default for 4 s.
 ///
 /// If the configuration has the client's troupe.tls-certificate (client/configuration.hpp), named actors use that TLS too.
 caf::actor_system_config& prepare(caf::actor_system_config&);

@@ -247,10 +247,10 @@ TEST_CASE("each error says what is wrong and whether the request may have been d
   wait_for_error(proxy, "no actor was registered");
   put("rubbish");
   wait_for_error(proxy, "/errors/troupe-x-lease-1 is not the entry of a named actor");
-  put("address=" + server.names->address() + "\nactor=stale\n");
+  put("address=" + server.names->address() + "\nactor=stale\nlayouts=1\n");
   wait_for_error(proxy, "does not run this actor");
   const auto closed = named::registry(server.system, server.zk, {.listen_host = "127.0.0.1"}).address();
-  put("address=" + closed + "\nactor=x\n");
+  put("address=" + closed + "\nactor=x\nlayouts=1\n");
   wait_for_error(proxy, closed + ": Connection refused");
 
   server.names->service("/errors", server.spawn_member("m"));
@@ -283,7 +283,7 @@ TEST_CASE("an address that drops packets, like a lost machine, delays no connect
 
   process server;
   process user;
-  const auto entry = "address=127.0.0.1:" + std::to_string(ntohs(address.sin_port)) + "\nactor=x\n";
+  const auto entry = "address=127.0.0.1:" + std::to_string(ntohs(address.sin_port)) + "\nactor=x\nlayouts=1\n";
   user.ask<client::changed>(user.zk, client::upsert{"/lost/troupe-x-lease-1", entry});
   const auto proxy = user.names->proxy("/lost", {.buffer_timeout = 200ms, .connect_timeout = 1s});
   for (int i = 0; !has(user.error_of(proxy, std::string()), "Connection timed out"); ++i) REQUIRE(i < 300);
@@ -538,23 +538,15 @@ TEST_CASE("a registry refuses an actor system without prepare") {
                        std::invalid_argument);
 }
 
-TEST_CASE("a withdrawn member's late replies count, also for a caller without heartbeats") {
+TEST_CASE("a withdrawn member's late replies count") {
   process server;
   process user;
-  process plain(false);  // It attaches as a proxy of release 0.10.0 does without `prepare`.
   const auto offer = server.names->service("/slow", server.members.emplace_back(server.system.spawn(slow_echo)));
   const auto proxy = user.names->proxy("/slow");
   REQUIRE(*user.ask<int>(proxy, 0) == 0);
-  const auto entry = "/slow/" + plain.ask<client::children>(plain.zk, client::get_children{"/slow"})->names.at(0);
-  const auto data = plain.ask<client::data>(plain.zk, client::get_data{entry})->bytes;
-  CHECK(data.find("drains=1\n") != std::string::npos);
-  const auto port = plain.system.middleman().remote_actor("127.0.0.1", parse_endpoint(server.names->address())->port);
-  const auto member =
-      plain.ask<caf::actor>(*port, caf::join_atom::value, data.substr(data.find("actor=") + 6, 32), std::uint64_t{1});
   constexpr int longer_than_connection_timeout_ms = 5'500;
   auto request = user.self->request(proxy, 60s, longer_than_connection_timeout_ms);
   caf::anon_send(offer, recipes::stop{});
-  CHECK(static_cast<bool>(plain.ask<int>(*member, longer_than_connection_timeout_ms)));
   request.receive([](int) {}, [](const caf::error& error) { FAIL(text_of(error)); });
 }
 

@@ -80,9 +80,7 @@ TEST_CASE("the announcement of a named actor reads back") {
     given.tls = random.one_in(2);
     if (random.one_in(2)) given.name = name();
     for (auto count = random.below(3); count > 0; --count) given.accepts.insert(name());
-    if (random.one_in(2)) given.layouts.emplace();
-    for (auto count = random.below(3); given.layouts && count > 0; --count)
-      given.layouts->emplace(name(), random.text("09af", 16, 16));
+    for (auto count = random.below(3); count > 0; --count) given.layouts.emplace(name(), random.text("09af", 16, 16));
     const auto print = [](const named::announcement& one) { return named::to_text(one); };
     check_reads_back(random, given, print, named::parse_announcement);
   });

@@ -6,18 +6,17 @@ namespace troupe::named {
 
 std::string to_text(const announcement& given) {
   auto text = "address=" + given.address.text() + "\nactor=" + given.actor + "\n";
-  text += "drains=1\n";  // Without this line, a proxy of release 0.10.0 would not attach.
   if (given.tls) text += "tls=1\n";
   if (!given.name.empty()) text += "name=" + given.name + "\n";
   for (const auto& signature : given.accepts) text += "accepts=" + signature + "\n";
-  if (!given.layouts) return text;
   text += "layouts=1\n";
-  for (const auto& [type, fingerprint] : *given.layouts) text += "layout=" + fingerprint + " " + type + "\n";
+  for (const auto& [type, fingerprint] : given.layouts) text += "layout=" + fingerprint + " " + type + "\n";
   return text;
 }
 
 std::optional<announcement> parse_announcement(std::string_view text) {
   announcement found;
+  bool has_layouts = false;
   std::istringstream lines{std::string(text)};
   for (std::string line; std::getline(lines, line);) {
     if (line.ends_with('\r')) line.pop_back();
@@ -30,11 +29,11 @@ std::optional<announcement> parse_announcement(std::string_view text) {
     if (key == "tls") found.tls = value == "1";
     if (key == "name") found.name = value;
     if (key == "accepts") found.accepts.insert(value);
-    if (key == "layouts") found.layouts.emplace();
-    if (const auto space = value.find(' '); key == "layout" && found.layouts && space != value.npos)
-      found.layouts->emplace(value.substr(space + 1), value.substr(0, space));
+    if (key == "layouts") has_layouts = true;
+    if (const auto space = value.find(' '); key == "layout" && space != value.npos)
+      found.layouts.emplace(value.substr(space + 1), value.substr(0, space));
   }
-  if (found.address.port == 0 || found.actor.empty()) return std::nullopt;
+  if (found.address.port == 0 || found.actor.empty() || !has_layouts) return std::nullopt;
   return found;
 }
 

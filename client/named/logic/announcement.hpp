@@ -3,7 +3,6 @@
 ///
 ///     address=10.0.0.7:4242
 ///     actor=5f0c...
-///     drains=1
 ///     tls=1
 ///     name=printer-2
 ///     accepts=caf::replies_to<@str>::with<@i32>
@@ -30,7 +29,7 @@ struct announcement {
   std::set<std::string> accepts{};        ///< CAF's signatures of a typed actor
   std::string name{};                     ///< the stable name of a member of a service; may be empty
   bool tls = false;                       ///< The port takes only TLS.
-  std::optional<type_layouts> layouts{};  ///< of all types that the process knows; release 0.10.0 announces none
+  type_layouts layouts{};                 ///< of all types that the process knows
   bool operator==(const announcement&) const = default;
 };
 

@@ -35,10 +35,9 @@ member_table::problem unchecked_answer(const announcement& actor, const std::str
 
 std::set<std::string> changed_types_of(const announcement& actor, const type_layouts& own) {
   std::set<std::string> changed;
-  if (!actor.layouts) return changed;
   for (const auto& [type, fingerprint] : own) {
-    const auto found = actor.layouts->find(type);
-    if (found == actor.layouts->end() || found->second != fingerprint) changed.insert(type);
+    const auto found = actor.layouts.find(type);
+    if (found == actor.layouts.end() || found->second != fingerprint) changed.insert(type);
   }
   return changed;
 }
@@ -78,8 +77,10 @@ void member_table::add(std::int64_t now_ms, const entry_changes::entry& entry, r
   const auto found = parse_announcement(entry.data);
   if (!found)
     return reject({static_cast<std::int32_t>(zk::err::marshalling_error),
-                   entry.znode + " is not the entry of a named actor, because it lacks address=HOST:PORT or actor=ID; "
-                                 "give locks, elections and named actors separate paths"});
+                   entry.znode +
+                       " is not the entry of a named actor, because it lacks address=HOST:PORT, actor=ID or layouts=1; "
+                       "give locks, elections and named actors separate paths, and rebuild programs of release 0.10.0 "
+                       "or earlier"});
   if (!settings_.member_name.empty() && found->name != settings_.member_name) return;
   if (found->tls != settings_.uses_tls) return reject(tls_mismatch(*found));
   member added{.where = *found, .czxid = entry.czxid, .joining_until_ms = now_ms + spread_wait_ms};
@@ -89,9 +90,9 @@ void member_table::add(std::int64_t now_ms, const entry_changes::entry& entry, r
     return reject(missing_signature(*found, added.lacks.front()));
   added.changed_types = changed_types_of(*found, settings_.layouts);
   const auto conflict =
-      std::ranges::find_if(added.changed_types, [&](const auto& type) { return found->layouts->contains(type); });
+      std::ranges::find_if(added.changed_types, [&](const auto& type) { return found->layouts.contains(type); });
   if (conflict != added.changed_types.end()) added.conflicting_type = *conflict;
-  added.where.layouts.reset();
+  added.where.layouts.clear();
   ++untried_;
   dial(now_ms, entry.znode, members_[entry.znode] = std::move(added), fx);
 }

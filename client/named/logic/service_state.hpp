@@ -23,7 +23,6 @@ class service_state final : recipes::contender::port {
   void lost() override {}
   void left() override;
   void refused(std::int32_t code) override;
-  void acl_not_inherited() override { on_refusal_(static_cast<std::int32_t>(zk::err::invalid_acl)); }
 
   recipes::surroundings& out_;
   const std::function<void(std::int32_t)> on_refusal_;

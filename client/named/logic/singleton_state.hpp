@@ -50,7 +50,6 @@ class singleton_state final : recipes::contender::port {
   void lost() override;
   void left() override { proceed(); }
   void refused(std::int32_t code) override;
-  void acl_not_inherited() override { host_.on_refusal(static_cast<std::int32_t>(zk::err::invalid_acl)); }
 
   void stop_actor(stop_mode);
   void kill_actor();

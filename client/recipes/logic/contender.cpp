@@ -46,7 +46,6 @@ void contender::leave() {
 void contender::begin() {
   if (too_patient_) return refuse(static_cast<std::int32_t>(zk::err::bad_arguments));
   prefixes_ = entry_prefixes(settings_.kind, out_.token());
-  inherits_acl_ = settings_.inherit_acl;
   create_entry();
 }
 
@@ -56,7 +55,7 @@ void contender::create_entry() {
   znodes_.clear();
   std::vector<client::create> all;
   all.reserve(prefixes_.size());
-  const auto acl = inherits_acl_ ? parent_acl_request() : zk::acl_list{};
+  const auto acl = settings_.inherit_acl ? parent_acl_request() : zk::acl_list{};
   for (const auto& prefix : prefixes_)
     all.push_back({child(settings_.path, prefix), settings_.data, client::create_mode::ephemeral_sequential, acl});
   znode_owner_.create(all, current(std::bind_front(&contender::on_created, this)));
@@ -70,10 +69,6 @@ void contender::on_created(std::int32_t error, const std::vector<client::created
     owner_ = results.front().stat.ephemeral_owner;
     // Through a mirror, ZooKeeper's reply to a multi may lack the stat.
     return fencing_ != 0 ? entered() : read_entry();
-  }
-  if (error == static_cast<std::int32_t>(zk::err::invalid_acl) && std::exchange(inherits_acl_, false)) {
-    create_entry();
-    return port_.acl_not_inherited();
   }
   switch (fate_of(error)) {
     case fate::unknown:

@@ -59,8 +59,6 @@ class contender {
     virtual void left() = 0;
     /// The attempt has failed. Unless the contender is `out`, it goes on deleting its entry, and `left` or another refusal follows.
     virtual void refused(std::int32_t code) = 0;
-    /// The node is a mirror of release 0.10, which does not support `inherit_acl`, so the entry gets the client's `default_acl`.
-    virtual void acl_not_inherited() {}
 
    protected:
     ~port() = default;
@@ -128,7 +126,6 @@ class contender {
   const settings settings_;
   znode_owner znode_owner_;
   bool only_if_free_ = false;
-  bool inherits_acl_ = false;  ///< false after the node has refused `inherit_acl` for the present entry
   state state_ = state::out;
   bool wanted_ = false, connected_ = true, too_patient_ = false;
   std::int32_t refusal_ = 0;  ///< why we leave, to be told instead of `left`; 0: we were told to, or lost it

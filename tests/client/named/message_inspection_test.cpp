@@ -52,7 +52,7 @@ TEST_CASE("a field changes the fingerprint of its type, however it is nested") {
 
   const announcement entry{.address = {"host", 1}, .actor = "a", .layouts = layouts};
   CHECK(parse_announcement(to_text(entry)) == entry);
-  CHECK_FALSE(parse_announcement("address=host:1\nactor=a\n")->layouts);
+  CHECK_FALSE(parse_announcement("address=host:1\nactor=a\n").has_value());
 }
 
 }  // namespace

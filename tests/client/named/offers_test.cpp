@@ -137,15 +137,18 @@ TEST_CASE("idle members and candidates send no requests") {
   CHECK_FALSE(ensemble.step());
 }
 
-TEST_CASE("an entry asks for the ACL of its parent, and reports a node that cannot copy it") {
+TEST_CASE("an entry asks for the ACL of its parent") {
   fake_ensemble ensemble(1);
   ensemble.refuses = [](const recipes::client_request& request) {
     const auto* create = std::get_if<client::create>(&request);
-    return create != nullptr && requests_parent_acl(create->acl) ? static_cast<std::int32_t>(zk::err::invalid_acl) : 0;
+    return create != nullptr && create->mode == client::create_mode::ephemeral_sequential &&
+                   !requests_parent_acl(create->acl)
+               ? recipes_test::no_auth
+               : 0;
   };
   candidate_host one(ensemble);
   REQUIRE(run_until(ensemble, [&] { return one.runs; }));
-  CHECK(one.refusals == 1);
+  CHECK(one.refusals == 0);
 }
 
 TEST_CASE("a candidate that ends stops its actor before it deletes its entry") {

@@ -138,15 +138,15 @@ TEST_CASE_FIXTURE(router_fixture, "a wrong interface or a malformed entry fails 
   publish({{"a", entry_of("a", {"refund"})}});
   request();
   CHECK(only_verdict().why.ends_with("has the wrong interface: it lacks sell"));
-  for (const auto* data : {"", "address=h:0\nactor=x", "address=h:1"}) {
+  for (const auto* data : {"", "address=h:0\nactor=x\nlayouts=1", "address=h:1\nlayouts=1", "address=h:1\nactor=x"}) {
     publish({{"a", data}});
     request();
     CHECK(only_verdict().why.starts_with("/p/a is not the entry of a named actor"));
   }
-  publish({{"a", ""}, {"b", "later=1\r\naddress=h:1\r\nactor=b\r\naccepts=sell\r\n"}});
+  publish({{"a", ""}, {"b", "later=1\r\naddress=h:1\r\nactor=b\r\naccepts=sell\r\nlayouts=1\r\n"}});
   connect_all();
   CHECK(route() == links.at("b"));
-  CHECK(fx.notes.size() == 5);
+  CHECK(fx.notes.size() == 6);
 }
 
 TEST_CASE_FIXTURE(router_fixture, "a service gets messages in turn, and a key moves only when its member leaves") {
