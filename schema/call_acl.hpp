@@ -1,9 +1,5 @@
 #pragma once
 /// How a call asks a built-in request type to protect the znodes that it creates.
-///
-/// Nodes of release 0.9.0 and earlier ignore the ACL of a call. A call whose ACL matters therefore names its type with a suffix, as in
-/// "troupe.counter+acl". Such a node finds no type of that name, so it answers UNIMPLEMENTED and creates nothing. Transactions state the
-/// resulting ACL, so nodes of every feature level apply them.
 
 #include <algorithm>
 #include <string_view>
@@ -11,8 +7,6 @@
 #include "schema/zookeeper.hpp"
 
 namespace troupe {
-
-inline constexpr std::string_view call_acl_suffix = "+acl";
 
 /// True if the type creates znodes with the ACL of the call, and that ACL withholds a permission from somebody.
 inline bool is_protected_call(std::string_view type, const zk::acl_list& acl) {

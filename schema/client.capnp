@@ -113,7 +113,7 @@ struct Call {                # op 1000: a request type of one's own (cluster/ext
   type @0 :Text;             # NAME, or NAME/CHROOT: the handler then sees /CHROOT as the root
   version @1 :UInt16;        # 0: the node chooses (cluster/extension/registry.hpp, request_tag.hpp)
   request @2 :Data;
-  acl @3 :Data;              # in jute: of the znodes that a built-in type creates. NAME then has a suffix (call_acl.hpp)
+  acl @3 :Data;              # in jute: of the znodes that a built-in type creates (call_acl.hpp)
 }
 
 struct Ask {                 # op 1003: a message for an actor inside the node. Reply's body: what it answers

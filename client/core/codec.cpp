@@ -149,10 +149,8 @@ void encode(jute::writer& w, const call& q, const zk::acl_list& default_acl) {
     jute::writer list(encoded);
     zk::write(list, acl);
     m.setAcl(data_of(encoded));
-    m.setType(text_of(std::string(q.type).insert(name.size(), call_acl_suffix)));
-  } else {
-    m.setType(text_of(q.type));
   }
+  m.setType(text_of(q.type));
   m.setVersion(q.version);
   m.setRequest(data_of(q.request));
   append_flat(w, message);

@@ -79,6 +79,8 @@ call_request decode_create(std::string_view body) {
 }
 
 void take_acl(call_request& call) {
+  // Programs that were built with release 0.11.0 or earlier add this to the name of a protected call.
+  constexpr std::string_view call_acl_suffix = "+acl";
   auto type = call.name;
   if (type.ends_with(call_acl_suffix)) type.remove_suffix(call_acl_suffix.size());
   if (is_protected_call(type, call.acl))

@@ -34,7 +34,7 @@ TEST_CASE("a call is one transaction at one zxid, whose result is the reply, at 
   }
 }
 
-TEST_CASE("a protected call is understood under the name that the library and release 0.10.0 give it") {
+TEST_CASE("a protected call is understood under the name that programs of release 0.11.0 give it") {
   const zk::acl_list acl{{zk::perm::read, {"world", "anyone"}}};
   std::string body;
   jute::writer out(body);
