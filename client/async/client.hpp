@@ -52,11 +52,6 @@ class client {
   operation<api::reply_to<Request>> request(const Request& what, std::chrono::milliseconds deadline = {}) {
     return start<api::reply_to<Request>>(what, deadline);
   }
-  template <class Request>
-  operation_of_temporary<api::reply_to<Request>> request(const Request&& what,
-                                                         std::chrono::milliseconds deadline = {}) {
-    return request(what, deadline);
-  }
 
   // ---- writes
   operation<api::created> create(std::string path, std::string data,
@@ -82,10 +77,6 @@ class client {
   operation<api::changed> update(std::string path, std::function<std::optional<std::string>(const api::data&)> change) {
     return request(api::update{std::move(path), std::move(change)});
   }
-  template <detail::owning_temporary Function>
-  operation_of_temporary<api::changed> update(std::string path, Function&& change) {
-    return request(api::update{std::move(path), std::forward<Function>(change)});
-  }
 
   // ---- reads
   operation<api::data> get_data(std::string path) { return request(api::get_data{std::move(path)}); }
@@ -96,7 +87,6 @@ class client {
 
   // ---- request types and custom actors
   operation<api::reply> call(const api::call& what) { return request(what); }
-  operation_of_temporary<api::reply> call(const api::call&& what) { return request(what); }
   template <class Request, class Reply>
   operation<api::typed_reply<Reply>> call(const api::typed_call<Request, Reply>& what,
                                           std::chrono::milliseconds deadline = {}) {
@@ -116,13 +106,6 @@ class client {
   /// wait for the callback, the subscription ends with subscription_ended.
   operation<api::subscribed> subscribe(std::function<void(const api::event&)>, const std::string& path,
                                        api::scope = api::scope::subtree, zxid_t since = -1, bool with_data = true);
-  template <detail::owning_temporary Function>
-  operation_of_temporary<api::subscribed> subscribe(Function&& callback, const std::string& path,
-                                                    api::scope where = api::scope::subtree, zxid_t since = -1,
-                                                    bool with_data = true) {
-    return subscribe(std::function<void(const api::event&)>(std::forward<Function>(callback)), path, where, since,
-                     with_data);
-  }
   /// Events that have already arrived are still delivered, before the callback of this operation.
   operation<api::done> unsubscribe(std::int64_t subscription) { return request(api::unsubscribe{subscription}); }
 

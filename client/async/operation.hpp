@@ -16,6 +16,11 @@
 
 #include "client/async/operation_state.hpp"
 
+// g++ 12 destroys the temporaries of a co_await expression twice. An older clang keeps the variables of await_suspend in the frame.
+#if defined(__clang__) ? __clang_major__ < 19 : __GNUC__ < 13
+#error "This compiler miscompiles coroutines, which corrupts memory. Build the program with GCC 16."
+#endif
+
 namespace troupe::async {
 
 using troupe::client::failure;
@@ -31,12 +36,6 @@ struct shared_state : operation_state {
   }
   std::optional<std::conditional_t<std::is_void_v<T>, bool, T>> value;
 };
-
-/// A temporary lambda or aggregate whose members g++ 12 would destroy twice. Unlike std::function, a lambda with captures cannot be
-/// assigned.
-template <class Function>
-concept owning_temporary = std::is_class_v<Function> && !std::is_trivially_destructible_v<Function> &&
-                           (std::is_aggregate_v<Function> || !std::is_move_assignable_v<Function>);
 
 struct task_promise {};
 
@@ -117,15 +116,13 @@ class operation {
   struct promise_type : detail::task_promise, detail::coroutine_result<T> {
     /// Destroys the frame first, so that no argument of the coroutine outlives a caller's get().
     struct final_awaiter : std::suspend_always {
-      void await_suspend(std::coroutine_handle<promise_type> frame) const noexcept { finish(frame); }
+      void await_suspend(std::coroutine_handle<promise_type> frame) const noexcept {
+        const auto finished = frame.promise().state;
+        const auto error = frame.promise().thrown;
+        frame.destroy();
+        finished->finish(error);
+      }
     };
-    /// Not inlined, because clang 14 would keep these variables in the frame that it destroys.
-    [[gnu::noinline]] static void finish(std::coroutine_handle<promise_type> frame) {
-      const auto finished = frame.promise().state;
-      const auto error = frame.promise().thrown;
-      frame.destroy();
-      finished->finish(error);
-    }
 
     promise_type() = default;
     operation get_return_object() { return operation(this->state); }
@@ -143,7 +140,7 @@ class operation {
     bool await_ready() const { return false; }
     /// Another thread may resume the coroutine and destroy its frame before this returns, so nothing here may live in that frame.
     template <class Promise>
-    [[gnu::noinline]] bool await_suspend(std::coroutine_handle<Promise> caller) const {
+    bool await_suspend(std::coroutine_handle<Promise> caller) const {
       std::shared_ptr<detail::operation_state> task;
       if constexpr (std::is_base_of_v<detail::task_promise, Promise>) task = caller.promise().state;
       return std::shared_ptr(state_)->resume_when_finished(caller, std::move(task));
@@ -163,25 +160,6 @@ class operation {
 
   std::shared_ptr<detail::shared_state<T>> state_;
 };
-
-/// The operation of a request or lambda that was passed as a temporary. g++ 12 corrupts memory if either is built inside a co_await
-/// expression, so there this type turns the crash into a compile error.
-#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
-template <class T>
-struct operation_of_temporary : operation<T> {
-  operation_of_temporary(operation<T> started) : operation<T>(std::move(started)) {}
-  auto operator co_await() & { return operation<T>::operator co_await(); }
-  auto operator co_await() && {
-    static_assert(sizeof(T) == 0,
-                  "g++ 12 miscompiles a temporary request or lambda inside co_await: put it into a variable, and pass "
-                  "that without std::move");
-    return operation<T>::operator co_await();
-  }
-};
-#else
-template <class T>
-using operation_of_temporary = operation<T>;
-#endif
 
 /// The return type of a coroutine. The coroutine starts when it is called.
 template <class T = void>

@@ -18,8 +18,6 @@
 ///       async::client zk("127.0.0.1:3181,127.0.0.1:3182,127.0.0.1:3183");
 ///       std::cout << greet(zk).get() << std::endl;
 ///     }
-///
-/// g++ 12 miscompiles a struct or list in braces inside a co_await expression. Put it into a variable first.
 
 #include "client/async/client.hpp"
 #include "client/async/recipes.hpp"

@@ -42,12 +42,7 @@ set_tests_properties(library/recipe_promises PROPERTIES LABELS library TIMEOUT 3
   ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;VERSIONS_PLUGIN=$<TARGET_FILE:plugin_versions>")
 troupe_test_needs(library/recipe_promises troupe plugin_versions)
 
-set(archives async recipe_logic client_core sockets tree schema base)
-list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:troupe_\\0>")
-set(arguments_temporaries ${CMAKE_BINARY_DIR}/generated ${archives})
 set(arguments_custom_actor_tools $<TARGET_FILE:plugin_reporter>)
-troupe_python_tests(library . NOT_SANITIZED temporaries)  # g++ cannot link libraries that have clang's sanitizers
-add_library(library_temporaries OBJECT EXCLUDE_FROM_ALL temporaries.cpp)  # gives clang-tidy its compile command
-target_link_libraries(library_temporaries PRIVATE troupe_async)
-add_library(library_archive_app OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/release/client/app.cpp)  # likewise
+troupe_python_tests(library .)
+add_library(library_archive_app OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/release/client/app.cpp)  # gives clang-tidy its compile command
 target_link_libraries(library_archive_app PRIVATE troupe_testing)

@@ -65,6 +65,23 @@ async::task<> retry_forever(async::lock lock, std::set<std::int32_t>& codes) {
   }
 }
 
+async::task<> await_with_temporaries(async::client& zk, std::shared_ptr<int> owned) {
+  co_await zk.request(client::remove{std::string("/a-name-that-lives-on-the-heap")});
+  co_await zk.update("/b", [owned](const client::data& now) { return now.bytes; });
+}
+
+TEST_CASE("a request and a lambda that are built inside co_await are destroyed once") {
+  const auto owned = std::make_shared<int>();
+  const std::vector spare_owners(4, owned);  // so a second destruction fails the check, and frees nothing
+  connected_client c;
+  auto done = await_with_temporaries(*c.zk, owned);
+  CHECK(c.answer().path() == "/a-name-that-lives-on-the-heap");
+  CHECK(c.answer("", static_cast<int>(zk::err::no_auth)).path() == "/b");
+  CHECK_THROWS_AS(done.get(), client::failure);
+  c.close();
+  CHECK(owned.use_count() == 5);
+}
+
 TEST_CASE("requests and subscriptions wait for an earlier upsert") {
   connected_client c;
   auto config = c.zk->upsert("/config", "x");
