@@ -1,18 +1,7 @@
 # Benchmarks: built only when asked for by name.
-find_library(ZOOKEEPER_MT zookeeper_mt)
-if(ZOOKEEPER_MT AND TARGET troupe_client)
-  add_executable(client_bench EXCLUDE_FROM_ALL client_bench.cpp)
-  target_compile_definitions(client_bench PRIVATE THREADED)
-  target_link_libraries(client_bench PRIVATE troupe_client ${ZOOKEEPER_MT} troupe_warnings)
-endif()
-
 if(TARGET troupe_client)
-  add_executable(call_bench EXCLUDE_FROM_ALL call_bench.cpp)
-  target_link_libraries(call_bench PRIVATE troupe_client troupe_warnings)
   add_executable(catch_up_bench EXCLUDE_FROM_ALL catch_up_bench.cpp)
   target_link_libraries(catch_up_bench PRIVATE troupe_client troupe_warnings)
-  add_executable(named_bench EXCLUDE_FROM_ALL named_bench.cpp)
-  target_link_libraries(named_bench PRIVATE troupe_named troupe_testing troupe_warnings)
   add_executable(fleet_bench EXCLUDE_FROM_ALL fleet_bench.cpp)
   target_link_libraries(fleet_bench PRIVATE troupe_client troupe_warnings)
   # With glibc's allocator its 10,000 handshakes take a sixth longer, and the nodes wait for them.

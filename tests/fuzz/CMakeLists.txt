@@ -76,10 +76,3 @@ troupe_fuzzer(mirror_packets 1000 troupe_mirror troupe_commit)
 troupe_fuzzer(zoo_cfg 300 troupe_server)
 troupe_fuzzer(jaas 200 troupe_server)
 troupe_fuzzer(import_lines 200 troupe_operations_data)
-
-# Writes the seeds of the corpus anew: make_corpus DIRECTORY.
-add_executable(make_corpus EXCLUDE_FROM_ALL make_corpus.cpp)
-target_link_libraries(make_corpus PRIVATE troupe_server troupe_persistence troupe_zookeeper troupe_warnings)
-if(TROUPE_FUZZ)
-  target_link_options(make_corpus PRIVATE -fsanitize=fuzzer-no-link)
-endif()
