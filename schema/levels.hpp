@@ -17,7 +17,7 @@ namespace troupe {
 
 using level_t = std::uint16_t;
 
-/// The level of an empty tree. Stored data, and a tree whose leader runs 0.10.0, can be at any level from here on.
+/// The level of an empty tree. Stored data can be at any level from here on.
 inline constexpr level_t first_level = 1;
 /// Every peer knows this level, so its formats are written whatever the level of the tree is.
 inline constexpr level_t base_level = 8;
@@ -33,7 +33,8 @@ struct level_row {
   level_t since;
 };
 
-/// Everything that release 0.10.0 does not have. A field which that release may safely ignore has `base_level`.
+/// Everything that came after the schema of `base_level` (tests/schema/base_level_schema.hpp). A field which the release before may
+/// safely ignore has `base_level`.
 inline constexpr level_row level_table[] = {
     {"Hello.release", base_level},
 };

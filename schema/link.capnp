@@ -47,9 +47,9 @@ struct Hello {
   membersVersion @15 :Int64;  # of the speaker's membership
   expectedAt @16 :Text;    # of an acceptor that refuses a new data directory: the member's address, which it dials instead
   ranAlone @17 :Bool;      # the speaker's ensemble is a single node, and its file lists the peer: another ensemble id is no refusal
-  answersProbes @18 :Bool; # always true; a peer that lacks it is too old
+  answersProbes @18 :Bool; # always true, because release 0.11.0 refuses a peer that lacks it
   probed @19 :UInt64;      # of a dialer that is connected to this instance already: that instance only answers, and keeps the connection
-  release @20 :Text;       # of the speaker, such as "0.11.0"; empty: 0.10.0 or earlier
+  release @20 :Text;       # of the speaker, such as "0.11.0"; a peer that names none is too old
 }
 
 struct Proof {

@@ -2,7 +2,7 @@
 /// A typed call or question names the structs of its request and reply, so that it reaches only a handler of the same structs.
 ///
 /// The id of the request follows the message. The id of the reply and the version are the message's last segment, to which nothing
-/// points, because a node of release 0.10 finds the first id only if nothing else follows the message.
+/// points.
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>

@@ -165,7 +165,7 @@ std::string print_wchp(const word_input& in) {
 
 commit::keeper_features announced_features(const node_view& node) {
   if (!node.config.clickhouse_keeper) return {};
-  return commit::features_at(static_cast<level_t>(node.stats.ensemble_level.load()));
+  return commit::served_features();
 }
 
 std::string print_apiv(const word_input& in) {

@@ -216,13 +216,12 @@ hello_result check_hello(const options& o, const shared_bytes& body, level_t lev
     out.is_probe = out.error.empty() && h.getProbed() != 0 && h.getProbed() == o.instance;
     if (out.is_probe) out.error = "has only checked the address of this node";
     if (!out.error.empty()) return;
-    // Releases 0.8 and 0.9 send the same Hello as 0.10.0, so only the finding `mixed-releases` recognizes them.
-    const bool is_unsupported = h.getVersion() < base_level || !h.getAnswersProbes();
+    const bool is_unsupported = h.getVersion() < base_level || h.getRelease().size() == 0;
     out.peer_too_old = is_unsupported || h.getVersion() < level;
     out.we_too_old = h.getOldest() > o.release.known;
     if (is_unsupported)
       out.error = fmt::format(
-          "node {} runs a release of Troupe before 0.10.0, which cannot serve beside this release: upgrade that node",
+          "node {} runs a release of Troupe before 0.11.0, which cannot serve beside this release: upgrade that node",
           out.from);
     else if (out.peer_too_old)
       out.error = fmt::format(

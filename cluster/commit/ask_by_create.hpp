@@ -3,7 +3,7 @@
 /// create into an ordinary `ask`, and returns the answer in the created path, as for a call (call.hpp).
 ///
 /// That `ask` has the whole path in place of the actor's name. So the node of the actor knows how the question came, also if it was
-/// forwarded, and a leader of release 0.10.0 finds no such actor.
+/// forwarded.
 
 #include <cstdint>
 #include <string>

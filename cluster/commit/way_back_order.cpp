@@ -38,9 +38,8 @@ std::string encode(const way_back_answer& answer) {
   if (answer.hold) out.numbers(answer.hold->began, answer.hold->changed, answer.hold->export_epoch);
   out.buffer(answer.page);
   out.boolean(answer.is_last_page);
-  out.boolean(true);  // The command of release 0.10.0 goes back in place only if this is set.
-  out.numbers(answer.data_bytes);
-  if (answer.ttl_znodes) out.numbers(*answer.ttl_znodes);
+  out.boolean(true);  // Unused, but release 0.11.0 reads the fields by position.
+  out.numbers(answer.data_bytes, answer.ttl_znodes);
   return bytes;
 }
 
@@ -64,6 +63,7 @@ std::optional<way_back_answer> decode_way_back_answer(std::string_view bytes) {
   answer.is_last_page = in.boolean();
   in.boolean();  // see encode
   answer.data_bytes = static_cast<std::uint64_t>(in.i64());
+  // Release 0.11.0 leaves it out of a refusal.
   if (in.ok() && !in.at_end()) answer.ttl_znodes = static_cast<std::uint64_t>(in.i64());
   if (!in.ok()) return {};
   return answer;

@@ -47,7 +47,7 @@ struct way_back_answer {
   std::string page{};  ///< empty: the node cannot send the page that was asked for
   bool is_last_page = false;
   std::uint64_t data_bytes = 0;               ///< of all paths and values
-  std::optional<std::uint64_t> ttl_znodes{};  ///< nothing: the node runs release 0.10.0
+  std::uint64_t ttl_znodes = 0;
 };
 
 /// All are the bodies of frames, without the length in front.

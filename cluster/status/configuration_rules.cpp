@@ -51,11 +51,6 @@ void diagnose_releases(const ensemble_view& view, std::vector<finding>& out) {
   const bool is_foreground = node_commands(view, next).deployed().started_by == deployment::kind::foreground;
   const node_commands checker(view, is_foreground ? next : command_node(view));
   finding found{"mixed-releases", severity::warning, 0, "the nodes run different releases: " + joined(parts, "; ")};
-  const auto is_unsupported = [](const auto& entry) { return entry.first.numbers < std::vector<unsigned>{0, 10}; };
-  if (std::ranges::any_of(releases, is_unsupported)) {
-    found.level = severity::critical;
-    found.summary += ". A release before 0.10.0 cannot safely serve beside this release";
-  }
   // A restart would keep a container's image.
   const bool is_container = node_commands(view, next).runs_in_container();
   auto command = is_container ? "" : node_commands(view, next).restart();

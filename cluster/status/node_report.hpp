@@ -108,7 +108,7 @@ struct refusals {
   std::uint64_t free_bytes = 0;
 };
 
-/// What uses the memory of a node, beside the tree. Releases up to 0.10 send zeros.
+/// What uses the memory of a node, beside the tree.
 struct memory_breakdown {
   std::uint64_t watch_bytes = 0;
   std::uint64_t event_bytes = 0;
@@ -132,7 +132,7 @@ struct extension_report {
   extension_kind kind = extension_kind::actor;
   std::string name{};  ///< of a request type: NAME@VERSION
   extension_state state = extension_state::working;
-  std::string build{};  ///< of a plug-in: the first digits of its file's SHA-256; empty before release 0.10
+  std::string build{};  ///< of a plug-in: the first digits of its file's SHA-256
 };
 
 const char* name_of(extension_kind);

@@ -83,7 +83,7 @@ std::string encode(const order& given) {
   out.numbers(static_cast<std::int32_t>(given.what), given.lease_ms, given.offset, given.after, given.end, given.epoch);
   out.boolean(given.ignores_digest);
   out.buffer(given.piece);
-  out.boolean(true);  // Release 0.10.0 draws a random seal id only if this is set.
+  out.boolean(true);  // Unused, but release 0.11.0 reads the fields by position.
   out.boolean(given.checks_credentials);
   out.i64(given.session);
   return bytes;
@@ -171,7 +171,7 @@ std::optional<answer> decode_answer(std::string_view bytes) {
   now.member_list = in.ustring();
   now.seal_id = in.i64();
   now.has_found_no_leader = in.boolean();
-  if (!in.at_end()) read_condition(in, now);  // Release 0.10.0 leaves it out of a refusal that has no status.
+  read_condition(in, now);
   if (!in.ok()) return {};
   return out;
 }

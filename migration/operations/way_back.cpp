@@ -192,10 +192,6 @@ way_back::probed_servers way_back::probe_servers(const std::string& servers) {
 }
 
 void way_back::check(const commit::way_back_answer& surveyed, const std::string& servers) {
-  // A leader of release 0.10.0 can be below that level, and would ignore the order.
-  if (surveyed.level < tree::hold_level)
-    throw refused("the ensemble is at feature level " + std::to_string(surveyed.level) + ", and the hold needs " +
-                  std::to_string(tree::hold_level) + ": upgrade all nodes to this release, or use `troupe export`");
   const auto& held = surveyed.hold;
   if (held && held->servers == servers) return;
   // Two ZooKeeper ensembles could start on the same export.

@@ -35,7 +35,7 @@ class running_settings_file {
   local_file file_;
 };
 
-/// Nothing if the process is not a node, or is one of release 0.10.0.
+/// Nothing if the process is not a node.
 std::optional<running_settings> read_running_settings(pid_t node);
 
 }  // namespace troupe::actors

@@ -8,7 +8,7 @@
 
 using namespace troupe;
 
-TEST_CASE("a tag reads back, follows the message as release 0.10 expects, and is not found in a part of the bytes") {
+TEST_CASE("a tag reads back, follows the message, and is not found in a part of the bytes") {
   const auto seed = std::random_device()();
   CAPTURE(seed);
   std::mt19937_64 random(seed);

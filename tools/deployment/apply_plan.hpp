@@ -61,7 +61,7 @@ struct machine_state {
   bool has_standalone_data = false;  ///< a node has served this data, but never as one of several voters
   bool is_running = false;
   std::set<std::string> pending_keys{};    ///< installed earlier, but the node has not restarted since
-  std::optional<node_settings> running{};  ///< nothing: no node runs, or it is of release 0.10.0
+  std::optional<node_settings> running{};  ///< nothing: no node runs
   std::optional<data_dir_change> data_dir{};
 };
 

@@ -15,7 +15,7 @@ bool knows_history(state_history own, state_history other);
 /// directory that returns to an earlier state must not look like an old copy.
 state_history extended_history(state_history, const std::string& state, const std::string& origin);
 
-/// A history that knows both. The machine's entries come first, because `troupe apply` of release 0.10 demands that.
+/// A history that knows both. The machine's entries come first.
 state_history merged_history(const state_history& of_directory, state_history of_machine);
 
 }  // namespace troupe::tools::deployment

@@ -20,7 +20,7 @@ struct machine_report {
   bool is_new = false;    ///< no files of `troupe init` are installed yet
   bool is_running = false;
   std::string certificate{};       ///< the installed one in PEM, without its key
-  std::string release = "0.10.0";  ///< of the running node, or else of the executable; release 0.10.0 does not send it
+  std::string release{};           ///< of the running node, or else of the executable
   /// The connections whose certificate is of a CA that the new files drop, by identity.
   std::map<std::string, std::uint64_t> locked_out_clients{};
 

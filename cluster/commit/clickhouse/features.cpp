@@ -13,29 +13,24 @@ namespace {
 
 struct keeper_feature {
   std::string_view name;
-  level_t since;  ///< 0: not announced
+  bool is_served;
 };
 
-/// A session of ClickHouse never moves to another node, so reads need nothing of the other nodes.
-constexpr level_t of_reads = first_level;
-/// A leader of release 0.10.0 can be at a lower feature level, and then refuses these writes.
-constexpr level_t of_writes = 5;
-
 constexpr std::array<keeper_feature, keeper_feature_count> feature_table{{
-    {"filtered_list", of_reads},
-    {"multi_read", of_reads},
-    {"check_not_exists", of_writes},
-    {"create_if_not_exists", of_writes},
-    {"remove_recursive", of_writes},
-    {"multi_watches", of_reads},
-    {"check_stat", of_writes},
-    {"persistent_watches", 0},
-    {"create_with_stats", 0},
-    {"try_remove", of_writes},
-    {"list_with_stat_and_data", of_reads},
-    {"get_children_recursive", of_reads},
-    {"create_ttl", 0},
-    {"create_container", 0},
+    {"filtered_list", true},
+    {"multi_read", true},
+    {"check_not_exists", true},
+    {"create_if_not_exists", true},
+    {"remove_recursive", true},
+    {"multi_watches", true},
+    {"check_stat", true},
+    {"persistent_watches", false},
+    {"create_with_stats", false},
+    {"try_remove", true},
+    {"list_with_stat_and_data", true},
+    {"get_children_recursive", true},
+    {"create_ttl", false},
+    {"create_container", false},
 }};
 
 /// Flag 0 is the highest bit of the first byte.
@@ -66,10 +61,9 @@ std::unique_ptr<tree::database> make_keeper_tree(const keeper_features& features
 
 }  // namespace
 
-keeper_features features_at(level_t level) {
+keeper_features served_features() {
   keeper_features features;
-  for (std::size_t i = 0; i < feature_table.size(); ++i)
-    features[i] = feature_table[i].since != 0 && feature_table[i].since <= level;
+  for (std::size_t i = 0; i < feature_table.size(); ++i) features[i] = feature_table[i].is_served;
   return features;
 }
 
@@ -82,9 +76,8 @@ int api_version(const keeper_features& features) {
   return static_cast<int>(version);
 }
 
-const tree::database& keeper_znodes::at_level(level_t level) {
-  if (level != level_) tree_ = make_keeper_tree(features_at(level));
-  level_ = level;
+const tree::database& keeper_znodes::get() {
+  if (!tree_) tree_ = make_keeper_tree(served_features());
   return *tree_;
 }
 

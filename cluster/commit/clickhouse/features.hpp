@@ -7,7 +7,6 @@
 #include <string_view>
 
 #include "cluster/tree/database.hpp"
-#include "schema/levels.hpp"
 
 namespace troupe::commit {
 
@@ -15,8 +14,7 @@ inline constexpr std::size_t keeper_feature_count = 14;
 /// By Keeper's numbers.
 using keeper_features = std::bitset<keeper_feature_count>;
 
-/// Those that an ensemble at this feature level serves.
-keeper_features features_at(level_t);
+keeper_features served_features();
 /// As the four-letter word `ftfl` prints it.
 std::string_view feature_name(std::size_t number);
 /// What older clients read in place of the flags: how many of the first three are set.
@@ -27,11 +25,10 @@ inline bool is_keeper_path(std::string_view path) { return path == "/keeper" || 
 /// The znodes are not replicated. They have a small tree of their own, so that every read works on them as on any znode.
 class keeper_znodes {
  public:
-  const tree::database& at_level(level_t);
+  const tree::database& get();
 
  private:
   std::unique_ptr<tree::database> tree_;
-  level_t level_ = 0;
 };
 
 }  // namespace troupe::commit

@@ -24,7 +24,7 @@ void end_wait_for_room(connection& client, effects& fx) {
 void refused_writes::add(connection& client, std::uint64_t number, std::string_view reason, effects& fx) {
   last_reason_ = reason.empty() ? "the ensemble's disks are nearly full" : reason;
   if (wants_error(client)) return answer(client, number, zk::err::system_error, fx);
-  // The end of the session may overtake, and so may deletes under a leader of release 0.10.
+  // The end of the session may overtake.
   const bool is_overtaken = number < client.last_committed_request;
   // ClickHouse gives up its session if a reply is late.
   if (is_overtaken || client.is_clickhouse) return answer(client, number, connection_loss, fx);

@@ -109,7 +109,7 @@ std::optional<std::size_t> read_service::answer_on_trial(const connection& clien
   reader.multi_read_limit_bytes = limit_bytes;
   reader.warnings = &refusals;
   reader.is_clickhouse = client.is_clickhouse;
-  if (settings_.clickhouse_keeper) reader.keeper = &keeper_.at_level(replica_.db().level());
+  if (settings_.clickhouse_keeper) reader.keeper = &keeper_.get();
   answer_read(replica_.db(), reader, 0, op, body, trial);
   if (!refusals.empty() || error_in_reply(trial.bytes) == zk::err::quota_exceeded) return std::nullopt;
   return trial.bytes.size();
@@ -218,7 +218,7 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
   if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.looks_for_keeper = true;
   if (settings_.clickhouse_keeper) {
     client.is_clickhouse = client.looks_for_keeper;
-    reader.keeper = &keeper_.at_level(replica_.db().level());
+    reader.keeper = &keeper_.get();
     reader.is_clickhouse = client.is_clickhouse;
   }
   reader.ledger = &ledger_;

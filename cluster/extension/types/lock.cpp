@@ -34,8 +34,8 @@ std::optional<contender> contender_of(const std::string& name, const std::string
   return contender{static_cast<std::uint32_t>(number), name, prefix == callers_prefix};
 }
 
-/// A twin outlives its entry if the leader fails between the two deletes, or is of release 0.10. It would block kazoo until its session
-/// ends. `names` is sorted.
+/// A twin outlives its entry if the leader fails between the two deletes. It would block kazoo until its session ends.
+/// `names` is sorted.
 void remove_orphaned_twins(request_context& tree, const std::string& path, const std::vector<std::string>& names) {
   for (const auto& name : names) {
     if (!name.starts_with(lock_twin_prefix)) continue;

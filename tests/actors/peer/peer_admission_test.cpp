@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "actors/peer/peer_rules.hpp"
+#include "schema/flat_message.hpp"
+#include "schema/link.capnp.h"
 
 using namespace troupe;
 
@@ -154,7 +156,17 @@ TEST_CASE("a peer that does not know the base level is refused, even if the ense
   const auto refusal = [&] { return peer::check_hello(admitting_node(1, 10), peer::make_hello(old, 1)).error; };
   CHECK(refusal().empty());
   old.release.known = base_level - 1;
-  CHECK(refusal().starts_with("node 2 runs a release of Troupe before 0.10.0"));
+  CHECK(refusal().starts_with("node 2 runs a release of Troupe before 0.11.0"));
+}
+
+TEST_CASE("a peer that names no release is refused") {
+  wire::flat_message hello(peer::make_hello(admitting_node(2, 20), 1));
+  capnp::MallocMessageBuilder copy;
+  copy.setRoot(hello.get<wire::Hello>());
+  copy.getRoot<wire::Hello>().disownRelease();
+  const auto result = peer::check_hello(admitting_node(1, 10), wire::flatten(copy));
+  CHECK(result.peer_too_old);
+  CHECK(result.error.starts_with("node 2 runs a release of Troupe before 0.11.0"));
 }
 
 TEST_CASE("a recovered ensemble reaches a node that has bootstrapped itself, which keeps its own mark") {

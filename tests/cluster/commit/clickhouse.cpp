@@ -20,8 +20,8 @@ commit::settings as_keeper() {
 
 /// The client is connected to a follower.
 struct keeper_ensemble {
-  explicit keeper_ensemble(level_t level = known_level) : e(2, as_keeper()), c(e, 2) {
-    e.allow_level(level);
+  keeper_ensemble() : e(2, as_keeper()), c(e, 2) {
+    e.allow_level(known_level);
     c.connect();
   }
   err code(op o, std::string_view request) { return c.call(o, request).error(); }
@@ -182,12 +182,8 @@ TEST_CASE("Keeper's writes give the results of a model, alone and in multis, wha
   CHECK(k.e.db(1).sum() == k.e.db(2).sum());
 }
 
-TEST_CASE("Keeper's writes are not announced below their feature level, at which a leader of 0.10.0 refuses them") {
-  keeper_ensemble k(4);
-  CHECK(k.data_of("/keeper/feature_flags") == "\xc4\x30");
-  CHECK(k.data_of("/keeper/api_version") == "2");
-  k.e.allow_level(known_level);
-  k.e.commit();
+TEST_CASE("the znodes below /keeper announce the extensions that a node serves") {
+  keeper_ensemble k;
   CHECK(k.data_of("/keeper/feature_flags") == "\xfe\x70");
   CHECK(k.data_of("/keeper/api_version") == "3");
 }

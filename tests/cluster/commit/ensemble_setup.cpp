@@ -20,7 +20,7 @@ TEST_CASE("the level rises to the base level at once, and further only as far as
   ensemble_setup setup(first_of_three());
   setup.on_peer(2, true, {9});
   CHECK(setup.allowed_level(0) == base_level);
-  setup.on_peer(3, true, {8, 4});  // release 0.10.0 with max-feature-level = 4
+  setup.on_peer(3, true, {9, 8});  // max-feature-level = 8
   CHECK(setup.allowed_level(0) == base_level);
   setup.on_peer(3, true, {9});
   CHECK(setup.allowed_level(0) == 9);

@@ -693,7 +693,7 @@ TEST_CASE("low memory is explained by its largest parts, and by the top watcher 
   scene s;
   s.report(2).health.memory = health::state::warning;
   s.report(2).health.tree.bytes = 5 * mib;
-  CHECK_FALSE(s.says("In use"));  // Release 0.10 reports no parts.
+  CHECK_FALSE(s.says("In use"));  // The report has no parts.
   CHECK(s.first().remedies.at(1).text.starts_with("Or delete znodes"));
 
   s.report(2).watches = 900;
@@ -931,12 +931,8 @@ TEST_CASE("mixed releases name an old node that does not lead") {
     CHECK(s.first().remedies.at(0).command.starts_with("troupe status --safe-to-stop=2 "));
   }
   SUBCASE("the release before is a warning") {
-    s.report(2).release = "0.10.0";
+    s.report(2).release = "0.11.0";
     CHECK(s.first().level == severity::warning);
-  }
-  SUBCASE("a release before 0.10.0 is critical") {
-    s.report(2).release = "0.9.0";
-    CHECK(s.first().level == severity::critical);
   }
   CHECK(s.ids() == names{"mixed-releases"});
 }

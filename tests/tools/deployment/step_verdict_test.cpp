@@ -79,9 +79,8 @@ TEST_CASE("a finding is not new because its numbers have changed") {
 
 TEST_CASE("nodes of different releases are named") {
   CHECK(mixed_releases({{"zoo1", "0.11.0"}, {"zoo2", "0.11.0"}}).empty());
-  const auto of_earlier_release = parse_report(R"({"has_work":false})")->release;
-  CHECK(mixed_releases({{"zoo1", "0.11.0"}, {"zoo2", of_earlier_release}, {"zoo3", "0.11.0"}})
-            .find("0.10.0 on zoo2; 0.11.0 on zoo1, zoo3") != std::string::npos);
+  CHECK(mixed_releases({{"zoo1", "0.12.0"}, {"zoo2", "0.11.0"}, {"zoo3", "0.12.0"}})
+            .find("0.11.0 on zoo2; 0.12.0 on zoo1, zoo3") != std::string::npos);
 }
 
 }  // namespace

@@ -180,7 +180,7 @@ void go_back_in_place(migration::way_back_environment& env, migration::way_back&
                       const commit::way_back_answer& now, const way_back_options& o) {
   const auto swap_warning = compare_voters(o);
   require_same_demands(o);
-  o.ttls.require_for(now.ttl_znodes.value_or(0));
+  o.ttls.require_for(now.ttl_znodes);
   std::optional<local_export_site> site;
   if (o.into.empty())
     check_export_site(site.emplace(o.zookeeper_dirs), now, o);
@@ -213,7 +213,7 @@ void go_back_elsewhere(migration::way_back_environment& env, migration::way_back
   };
   const bool exports = !o.into.empty() && !(zookeeper::holds_zookeeper(o.into) && now.hold &&
                                             std::ranges::any_of(migration::parse_client_ports(o.servers), listens));
-  if (exports) o.ttls.require_for(now.ttl_znodes.value_or(0));
+  if (exports) o.ttls.require_for(now.ttl_znodes);
   if (exports) check_export_directory(o, now);
   if (!now.hold) print_way_back_plan(now, o);
   const auto held = hold_writes(steps, now, o);

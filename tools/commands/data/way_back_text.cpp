@@ -31,12 +31,10 @@ const char* on_every_other() {
 }
 
 /// What the command cannot check.
-void print_requirements(const commit::way_back_answer& now, const way_back_options& o, bool is_in_place) {
+void print_requirements(const way_back_options& o, bool is_in_place) {
   if (!o.demanded_logins.empty() && !(is_in_place && o.dropped_demands))
     std::cout << "  - The nodes demand " << joined(o.demanded_logins, " and ")
               << ". Make ZooKeeper demand the same, or every client can reach the data.\n";
-  if (!now.ttl_znodes)
-    std::cout << "  - For znodes with a TTL, ZooKeeper needs extendedTypesEnabled=true, or it deletes them.\n";
   constexpr auto limit = zookeeper::default_max_buffer_bytes;
   if (o.max_request_bytes == 0)
     std::cout << "  - If a znode has more than " << limit << " bytes, ZooKeeper needs a higher -Djute.maxbuffer.\n";
@@ -77,7 +75,7 @@ void print_in_place_plan(const commit::way_back_answer& now, const way_back_opti
       << "Prepare this first, because writes wait from step 1 to step 4:\n"
       << "  - ZooKeeper must be ready to start, because clients give up after a session timeout without a server.\n"
       << "  - Its configuration must list the same voters as the nodes have now.\n";
-  print_requirements(now, o, true);
+  print_requirements(o, true);
 }
 
 void print_in_place_steps(bool is_standalone, const migration::systemd_unit& unit) {
@@ -116,7 +114,7 @@ void print_way_back_plan(const commit::way_back_answer& now, const way_back_opti
       << "  - On each server, move the old version-2 folder out of dataDir and dataLogDir.\n"
       << "  - After a cut-over by reconfig, put ZooKeeper's own servers back into each zoo.cfg.\n"
       << "  - If ZooKeeper's client ports need TLS, give --zookeeper-tls-ca, and keep this command running.\n";
-  print_requirements(now, o, false);
+  print_requirements(o, false);
 }
 
 void print_start_commands(const std::filesystem::path& into, const std::string& servers) {

@@ -19,7 +19,7 @@ std::string service_invocation();
 /// `verb` is one of systemctl. Throws std::runtime_error.
 void control_service(const std::string& verb);
 
-/// Nothing if no node runs, or if it is of release 0.10.0.
+/// Nothing if no node runs.
 std::optional<actors::running_settings> settings_of_service();
 
 deployment::node_observation observe_node(int id);
