@@ -1,5 +1,6 @@
 if(TARGET troupe AND NOT TROUPE_SANITIZE)
   troupe_python_test(package chart_templates.py)
+  troupe_add_plugin(throwing_plugin throwing_plugin.cpp)
   # `./dev release` makes the artifacts that these test.
   troupe_python_programs(tests .)
   list(REMOVE_ITEM tests chart_templates compose_from_source)  # `./dev release compose-from-source` needs no artifact, and runs that test itself.
