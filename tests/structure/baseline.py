@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Decides which files are new for the linters: those whose fingerprint baseline.txt lacks.
+"""Decides which files are new for the linters of C++, Go and Java: those whose fingerprint baseline.txt lacks.
 
 Without an option, it reads the names of files from standard input, and prints the names of the new ones."""
 import argparse
@@ -13,9 +13,8 @@ from collections.abc import Iterable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASELINE = ROOT / "tests/structure/baseline.txt"
-ENDINGS = (".cpp", ".hpp", ".py", ".go", ".java")
+ENDINGS = (".cpp", ".hpp", ".go", ".java")
 OWN_INCLUDE = re.compile(r'^#include "(.*)".*\n', re.M)
-SHEBANG = re.compile(r"\A#!.*")
 
 
 def output_of(*command: str) -> str:
@@ -23,8 +22,7 @@ def output_of(*command: str) -> str:
 
 
 def fingerprint(text: str) -> str:
-    """The same for a file that has moved, or whose included files have, or that names another interpreter."""
-    text = SHEBANG.sub("", text)
+    """The same for a file that has moved, or whose included files have."""
     included = sorted(os.path.basename(name) for name in OWN_INCLUDE.findall(text))
     return hashlib.sha256(" ".join(included + OWN_INCLUDE.sub("", text).split()).encode()).hexdigest()[:12]
 
@@ -36,8 +34,7 @@ def new_files(names: Iterable[str]) -> set[str]:
 
 def write_baseline(commit: str) -> None:
     sources = [f"{commit}:{name}" for name in output_of("git", "ls-tree", "-r", "--name-only", commit).splitlines() if name.endswith(ENDINGS)]
-    scripts = output_of("git", "grep", "-l", "^#!.*python3", commit).splitlines()
-    prints = sorted({fingerprint(output_of("git", "show", name)) for name in {*sources, *scripts}})
+    prints = sorted({fingerprint(output_of("git", "show", name)) for name in sources})
     lines = [" ".join(prints[at:at + 9]) for at in range(0, len(prints), 9)]
     BASELINE.write_text(f"# Fingerprints of the sources of {commit}, by `baseline.py --write`: a shallow clone lacks the commit.\n"
                         + "\n".join(lines) + "\n")

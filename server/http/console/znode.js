@@ -98,7 +98,8 @@ class ZnodeView {
       const deleted = error.answer?.deleted;
       if (deleted === undefined) throw error;
       this.tree.refresh(path);
-      throw new Error(deleted ? `The deletion stopped after ${counted(deleted, "znode")}: ${error.message}` : `Nothing was deleted: ${error.message}`);
+      throw new Error(deleted ? `The deletion stopped after ${counted(deleted, "znode")}: ${error.message}` : `Nothing was deleted: ${error.message}`,
+                      { cause: error });
     }
     if (this.isShown()) this.goTo(parentOf(path), `Deleted ${all}.`);
     else this.tree.refresh(parentOf(path));
