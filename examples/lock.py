@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """lock.py CONNECT [WORKERS [TURNS]]: workers that take turns under a distributed lock.
 
 Every worker is a session of its own and adds 1 to a counter znode TURNS times, by a plain read and a plain write that

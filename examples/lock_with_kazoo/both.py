@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """both.py CLIENT_PORTS ACTOR_PORTS PROGRAM: one lock, taken in turns by kazoo and by an actor.
 
 Each adds 1 to the same znode 10 times, by a plain read and a plain write that only the lock makes safe."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """transfer.py CONNECT: money from one znode to another in one round trip, by an unmodified ZooKeeper client."""
 import json
 import sys

@@ -120,7 +120,7 @@ class ZooKeeperRelease(zoo_servers.ZooKeeper):
 class ZooKeeper(Servers, ZooKeeperRelease):
     def __init__(self, size, more_lines=""):
         if not (shutil.which("java") and shutil.which("mvn")):
-            raise Failure("ZooKeeper needs Debian's packages maven and default-jre-headless")
+            raise Failure("ZooKeeper needs Java 25 and Maven 3.10 in PATH")
         super().__init__("maxClientCnxns=0\n" + more_lines, size=size, memory_mib=HEAP_MIB)
         try:
             self.up()

@@ -122,7 +122,7 @@ def prepare(kinds, how):
     os.environ["PATH"] += ":/usr/sbin"
     if ZooKeeper in kinds:
         if not (shutil.which("mvn") and shutil.which("jcmd")):
-            sys.exit("Maven or jcmd is missing: install Debian's packages maven and default-jdk-headless")
+            sys.exit("Maven or jcmd is missing: put Maven 3.10 and the JDK of Java 25 in PATH")
         zoo_servers.zookeeper_classpath()  # The new namespace has no way to Maven Central.
     if how.deployed:
         return

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Plants the bugs of tests/bugs/planted in a copy of the sources, all of them, each behind a switch.
 
     plant.py check              each plant still applies to the sources (ctest -R bugs/plants)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Each field of ZooKeeper's admin commands is in Troupe's answer too, with the same JSON type, unless LEFT_OUT gives a reason."""
 
 import contextlib

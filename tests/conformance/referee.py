@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tells Troupe and Apache ZooKeeper the same, and compares all that they answer: referee.py [--sequences N] [--seed S] [--nodes N]."""
 
 import argparse

@@ -13,7 +13,7 @@ PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), "LimitedClien
 
 
 @unittest.skipUnless(shutil.which("javac") and all(map(os.path.exists, JARS)),
-                     "needs Debian's packages default-jdk-headless and libcurator-recipes-java")
+                     "needs Java 25 and Debian's package libcurator-recipes-java")
 class JavaLimits(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

@@ -1,6 +1,6 @@
 """Makes pictures of the console. It starts an ensemble with backups, puts it under load, and kills its leader once.
 
-    TROUPE=build/release/troupe /usr/bin/python3 -B tests/ensemble/screenshots.py [--all=DIR] [--seconds=600]
+    TROUPE=build/release/troupe build/venv/bin/python3 -B tests/ensemble/screenshots.py [--all=DIR] [--seconds=600]
 
 It writes docs/console.png. With --all it writes every page to DIR instead: light, dark and narrow. The manual's picture uses the font
 of Debian's package fonts-inter.

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import shlex
+import sys
 import unittest
 from unittest import mock
 
@@ -36,7 +37,7 @@ class Security(ChangingTest):
 
     def read_with_kazoo(self, page, path):
         program = "from kazoo.client import KazooClient\n%szk.start(%d)\nzk.get(%r)\nzk.stop()" % (page.block("python"), harness.PATIENCE_S, path)
-        page.run("/usr/bin/python3 -c " + shlex.quote(program))
+        page.run(shlex.join([sys.executable, "-c", program]))
 
     def test_enable_tls_and_rotate_the_ca(self):
         tls = self.section("TLS for clients")

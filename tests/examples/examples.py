@@ -26,7 +26,7 @@ class Examples(harness.EnsembleTest):
             blocks = list(blocks_of(f.read()))
         self.assertTrue(blocks, "no console block")
         for command, expected in blocks:
-            here = local(command, self.ensemble.base_port).replace("build/release", BUILD)
+            here = local(command, self.ensemble.base_port).replace("build/release", BUILD).replace("python3 ", sys.executable + " ")
             done = subprocess.run(here, shell=True, cwd=SOURCE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                   universal_newlines=True, timeout=60)
             self.assertEqual(done.returncode, 0, "%s\n%s" % (command, done.stdout))
@@ -52,7 +52,7 @@ class Examples(harness.EnsembleTest):
         return subprocess.check_output([*command, "127.0.0.1:%d" % self.ensemble.base_port], cwd=SOURCE, text=True, timeout=60)
 
     def test_kazoo_lock(self):
-        self.assertEqual(self.run_zookeeper_client("/usr/bin/python3", "examples/lock.py"), "counter: 40, expected 40\n")
+        self.assertEqual(self.run_zookeeper_client(sys.executable, "examples/lock.py"), "counter: 40, expected 40\n")
 
     def test_c_client(self):
         program = os.path.join(BUILD, "examples", "member")

@@ -24,7 +24,7 @@ def steps_of(page):
         if block[1] == "console":
             yield from blocks_of(block[0])
         elif block[1] == "python":
-            yield "/usr/bin/python3 -c " + shlex.quote(block[2]), ["(b'primary', ...)"]
+            yield shlex.join([sys.executable, "-c", block[2]]), ["(b'primary', ...)"]
         else:
             yield from ((line, ["..."]) for line in block[2].splitlines())
 

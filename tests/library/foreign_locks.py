@@ -92,7 +92,7 @@ class ForeignLocks(harness.EnsembleTest):
         self.check_exclusion(Kazoo(self.zk), CASES)
 
     @unittest.skipUnless(shutil.which("javac") and all(map(os.path.exists, JARS)),
-                         "needs Debian's packages default-jdk-headless and libcurator-recipes-java")
+                         "needs Java 25 and Debian's package libcurator-recipes-java")
     def test_curator(self):
         curator = Driver(self, "java", "-XX:TieredStopAtLevel=1", "-cp", ":".join(JARS), HERE / "CuratorLocks.java", self.ensemble.connect)
         self.check_exclusion(curator, CASES + SEMAPHORE_CASES + [(["latch"], "latch", False)])

@@ -28,7 +28,7 @@ class OlderEnsemble(ZooKeeperEnsemble, zoo_servers.DebianZooKeeper):
 
 
 @unittest.skipUnless(zoo_servers.installed and clients.installed,
-                     "needs Debian's packages zookeeper, maven, default-jdk-headless and libcurator-recipes-java")
+                     "needs Java 25, Maven 3.10, and Debian's packages zookeeper and libcurator-recipes-java")
 class MigrationCase(harness.CommandTest):
     passed = False
 

@@ -1,6 +1,6 @@
 """Measures how long writes pause while `troupe migrate in` replaces three ZooKeeper servers on this machine.
 
-Run as: TROUPE=build/troupe /usr/bin/python3 -B tests/migration/pause_of_writes.py [--znodes=200000]"""
+Run as: TROUPE=build/troupe build/venv/bin/python3 -B tests/migration/pause_of_writes.py [--znodes=200000]"""
 
 import argparse
 import threading

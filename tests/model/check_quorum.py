@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks the models with spin: the present rule must hold in every state, and each weakened rule must fail.
 
 Run as: check_quorum.py [--long] [--trace] [NAME...]"""

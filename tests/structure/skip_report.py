@@ -23,7 +23,7 @@ def report(reason, *flags, module="harness"):
         (directory / "case.py").write_text(PROGRAM.format(support=str(SUPPORT), module=module, reason=reason))
         (directory / "CTestTestfile.cmake").write_text(f'add_test(some/case "{sys.executable}" -B case.py)\n')
         subprocess.run(["ctest"], cwd=directory, check=True, capture_output=True)
-        done = subprocess.run([SUPPORT / "skips.py", *flags, directory / "Testing/Temporary/LastTest.log"], capture_output=True, text=True)
+        done = subprocess.run([sys.executable, SUPPORT / "skips.py", *flags, directory / "Testing/Temporary/LastTest.log"], capture_output=True, text=True)
     return done.returncode, done.stdout
 
 

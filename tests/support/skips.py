@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Lists the test cases that were skipped, from CTest's logs: CTest counts a program that skips its cases as passed."""
 
 import argparse

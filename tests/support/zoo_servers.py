@@ -37,7 +37,7 @@ COMMON_LINES = ("tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=fa
 QUORUM, ELECTION = 500, 1000  # distances from the client port
 LOG_NOISE = re.compile(r"^\t|Processing \w+ command")  # stack traces, and our own polling
 installed = bool(shutil.which("java") and shutil.which("mvn")) and all(map(os.path.exists, JARS))
-NEEDS = "needs Debian's packages default-jdk-headless, maven and zookeeper"
+NEEDS = "needs Java 25, Maven 3.10 and Debian's package zookeeper"
 
 
 @functools.cache

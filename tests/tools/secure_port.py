@@ -383,7 +383,7 @@ ssl.trustStore.password=
         self.log.assert_lacks("is ignored")
 
     @unittest.skipUnless(shutil.which("javac") and all(map(os.path.exists, CURATOR_CLASSES + JAVA_CLASSES)),
-                         "needs Debian's packages default-jdk-headless and libcurator-recipes-java")
+                         "needs Java 25 and Debian's package libcurator-recipes-java")
     def test_curator_stays_at_the_tls_ports_through_a_membership_change_and_a_rolling_restart(self):
         ensemble = harness.Ensemble(3, {"ballast": "false", "tls-certificate": f'"{self.node_file}"', "secure-client-port": 0})
         self.addCleanup(ensemble.close)
