@@ -65,8 +65,7 @@ def run_programs(programs, plugins):
 
 
 def check(release, builder):
-    # The box office of 0.10.0 starts its servers through this internal header, which the package no longer installs.
-    tree = extract(release, builder.directory / release, "examples", "tests/package/outside", "base/child_process.hpp")
+    tree = extract(release, builder.directory / release, "examples", "tests/package/outside")
     run("capnp", "compile", "-oc++", "bank.capnp", cwd=tree / "examples/request_type")
     users = [builder.build(tree, name) for name in USERS_OF_PLUGINS]
     examples = [builder.build(tree, source) for source in sorted(tree.glob("examples/*/*.cpp"))

@@ -38,10 +38,6 @@ class BackupsAcrossReleases(harness.EnsembleTest):
     def manifests(self):
         return [json.loads(file.read_text()) for file in sorted(self.repository.glob("0*.json"))]
 
-    def began_with_id(self):
-        """From release 0.4 on."""
-        return "history" in self.manifests()[0]
-
     def keep_writing(self):
         """Returns a function that stops the writes."""
         client, done = self.client(), threading.Event()
@@ -70,7 +66,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         os.remove(foreign.path(1, "data", "restored"))
         foreign.configure(1, {**self.settings, "ensemble": '"%s"' % self.manifests()[0]["ensemble"]})
         foreign.up()
-        foreign.server_log().wait_for("is of another ensemble" if self.began_with_id() else "has backups of another ensemble")
+        foreign.server_log().wait_for("is of another ensemble")
         return foreign
 
     def replace(self, node, executable):
@@ -104,7 +100,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         for base in self.manifests():
             subprocess.run([FORMER, "backup", "verify", "--repository=%s" % self.repository, self.key, base["name"]], check=True)
 
-    def test_they_go_on_at_every_step_get_their_ids_and_refuse_a_foreign_ensemble(self):
+    def test_they_go_on_at_every_step_and_refuse_a_foreign_ensemble(self):
         harness.wait_until((self.repository / "proof.json").exists, "the former release has tested a backup")
         first = self.manifests()[0]["name"]
         harness.EXECUTABLE = TODAY
@@ -123,13 +119,12 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         upgrade(1, 2)
         self.roll_back_after_a_new_worker()
         upgrade(1, 2, 3)
-        harness.wait_until(lambda: "history" in self.manifests()[-1], "the repository has an id")
         stop_writing()
         self.wait_for_log_file(self.write_through(3))
         for node in self.ensemble.nodes:
             self.ensemble.wait_for_metric(node, "backup_healthy", equal=1)
         self.assertIn(self.manifests()[-1]["history"].split()[0], pathlib.Path(self.ensemble.data(1), "members").read_text())
-        self.assertEqual(len(self.manifests()), 1 if self.began_with_id() else 2)
+        self.assertEqual(len(self.manifests()), 1)
         place = ("--repository=%s" % self.repository, self.key)
         self.assertNotIn("gap", self.ensemble.tool("backup", "list", *place))
         self.ensemble.tool("backup", "verify", *place, first)

@@ -138,9 +138,11 @@ class RollingUpgrade(harness.EnsembleTest):
 
 @unittest.skipUnless(FORMER, "TROUPE_FORMER does not name the executable of the release before")
 class Rollback(harness.EnsembleTest):
-    """Follows docs/upgrade.md with the page's own commands."""
+    """Follows docs/upgrade.md with the page's own commands. The ensemble is still held at the level of an older release."""
 
     processes = True
+    held_level = 8
+    settings = {"max-feature-level": held_level}
 
     @classmethod
     def setUpClass(cls):
@@ -150,8 +152,7 @@ class Rollback(harness.EnsembleTest):
     def section(self, heading, node):
         file = self.ensemble.path(node, "node.conf")
         return Runbook("upgrade.md", heading, self.ensemble.directory, {
-            "/etc/troupe/node.conf": file, "unpacked/usr/bin/troupe": TODAY, "=ID": "=%d" % node,
-            "= 8": "= %d" % self.former_level})
+            "/etc/troupe/node.conf": file, "unpacked/usr/bin/troupe": TODAY, "=ID": "=%d" % node})
 
     def leader_last(self):
         return self.ensemble.followers() + [self.ensemble.wait_for_leader()]
@@ -174,16 +175,13 @@ class Rollback(harness.EnsembleTest):
         return page.run(page.quoted("unpacked/usr/bin/troupe node --check"))
 
     def upgrade(self):
-        """Returns the node that holds the feature level back."""
-        nodes = self.leader_last()
-        for node in nodes:
+        for node in self.leader_last():
             self.assertIn("the node would start", self.check_with_new_release(node))
             self.stop(node)
-            if node == nodes[0]:
-                self.ensemble.configure(node, self.section("Rollback", node).settings("max-feature-level"))
             self.start(node, TODAY)
-        self.assertEqual([self.ensemble.fresh_metrics(node)["ensemble_level"] for node in nodes], [self.former_level] * 3)
-        return nodes[0]
+
+    def levels(self):
+        return {self.ensemble.fresh_metrics(node)["ensemble_level"] for node in self.ensemble.nodes}
 
     def roll_back(self):
         for node in self.leader_last():
@@ -194,41 +192,22 @@ class Rollback(harness.EnsembleTest):
 
     def test_a_whole_ensemble_is_upgraded_rolled_back_and_upgraded_for_good(self):
         e = self.ensemble
-        self.former_level = e.fresh_metrics(1)["known_level"]
-        e.metrics(1).wait_until(lambda now: now["ensemble_level"] == self.former_level, "the former level is reached")
         client = self.client(timeout=40)
         session = client.client_id[0]
         with Workload(e, self.client(), self.place(client)) as self.work:
-            holder = self.upgrade()
+            self.upgrade()
             self.roll_back()
-            e.configure(holder, {"max-feature-level": None})
-            holder = self.upgrade()
-            self.stop(holder)
-            e.configure(holder, {"max-feature-level": None})
-            self.start(holder, TODAY)
+            self.upgrade()
+            self.assertEqual(self.levels(), {self.held_level})
+            for node in self.leader_last():
+                self.stop(node)
+                e.configure(node, {"max-feature-level": None})
+                self.start(node, TODAY)
             for node in e.nodes:
-                e.wait_for_metric(node, "ensemble_level", equal=e.fresh_metrics(holder)["known_level"])
+                e.wait_for_metric(node, "ensemble_level", equal=e.fresh_metrics(node)["known_level"])
         self.work.check_writers()
         self.work.check(check_trees_are_equal(self))
         self.assertEqual(harness.wait_until(lambda: client.client_id, "the client is connected")[0], session)
-
-
-@unittest.skipUnless(FORMER, "TROUPE_FORMER does not name the executable of the release before")
-class NamedChanges(harness.CommandTest):
-    def test_the_former_release_accepts_the_changes_that_the_new_check_names(self):
-        def check(release, *settings):
-            harness.EXECUTABLE = release
-            return harness.run("node", "--check", f"--config-file={file}", *("--set=" + one for one in settings))
-
-        port = harness.free_ports(3)
-        harness.EXECUTABLE = TODAY
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "127.0.0.1")[0], 0)
-        file = self.write(f'[troupe]\ndata-dir = "data"\nsecure-client-port = {port}\ntls-certificate = "127.0.0.1.pem"\n'
-                          f'members = [{{id = 1, address = "127.0.0.1:{port + 1}"}}]\npeer-address = "0.0.0.0:{port + 1}"\n')
-        code, _, errors = check(TODAY)
-        changes = re.findall(r"(?:add|accept that with) ([\w-]+ = \w+)", errors)
-        self.assertEqual((code, len(changes)), (2, 2), errors)
-        self.assertEqual([check(release, *changes)[0] for release in (FORMER, TODAY)], [0, 0])
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ class MixedReleases(findings.FindingTest):
             self.wait_for(lambda n=node: harness.run("status", *options, "--safe-to-stop=%d" % n)[0] == 0, "it is safe to stop")
 
     def finding_ids(self):
-        """From release 0.3 on, nodes also report that this ensemble has no backups."""
+        """The nodes also report that this ensemble has no backups."""
         return [one["id"] for one in self.status()["findings"] if one["id"] != "backup-not-configured"]
 
     def test_the_remedy_upgrades_one_node_at_a_time(self):
@@ -46,9 +46,7 @@ class MixedReleases(findings.FindingTest):
             self.run_remedy(self.wait_for_finding("mixed-releases"))
         self.wait_until_healthy()
         self.wait_until_gone("mixed-releases")
-        # An earlier release does not know the restart check, and closes its separate connection. No peer connection may be affected.
-        lines = e.server_log().flushed().splitlines()
-        self.assertEqual([line for line in lines if "malformed" in line and "peer port: closed" not in line], [])
+        self.assertNotIn("malformed", e.server_log().flushed())
 
 
 if __name__ == "__main__":
