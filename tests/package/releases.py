@@ -66,7 +66,8 @@ def run_programs(programs, plugins):
 
 def check(release, builder):
     tree = extract(release, builder.directory / release, "examples", "tests/package/outside")
-    run("capnp", "compile", "-oc++", "bank.capnp", cwd=tree / "examples/request_type")
+    for schema in tree.glob("examples/*/*.capnp"):
+        run("capnp", "compile", "-oc++", schema.name, cwd=schema.parent)
     users = [builder.build(tree, name) for name in USERS_OF_PLUGINS]
     examples = [builder.build(tree, source) for source in sorted(tree.glob("examples/*/*.cpp"))
                 if not source.with_name("CMakeLists.txt").exists()]
@@ -78,7 +79,7 @@ def check(release, builder):
         sales = run(program, builder.plugin(tree, office / "tickets.cpp"), timeout=180)
         assert "Grace has seat 2" in sales, sales
 
-    headers = extract(release, builder.directory / (release + "-headers"), "actors", "base", "cluster", "include", "schema")
+    headers = extract(release, builder.directory / (release + "-headers"), "actors", "base", "client", "cluster", "include", "schema")
     run_programs(users, [builder.plugin(tree, name, f"-I{headers}", f"-I{headers}/include") for name in PLUGINS])
     print(f"{release}: {len(users + examples)} programs and {len(PLUGINS)} plug-ins work", flush=True)
 
