@@ -36,8 +36,21 @@ require_from_conda() {
   exit 2
 }
 
+# The programs that pack and publish need only the standard library, and so no virtual environment.
+require_python() {
+  local needed found
+  needed=$(cat .python-version)
+  found=$(python3 -c 'import sys; print(*sys.version_info[:2], sep=".")' 2> /dev/null) || true
+  printf '%s\n' "$needed" "$found" | sort --version-sort --check=quiet && return
+  echo "./dev $command needs Python $needed as python3, but PATH has ${found:-none}. packaging/install-toolchain DIRECTORY installs it." >&2
+  exit 2
+}
+
+# install_for_parts PACKAGE...
 install_for_parts() {
-  local needed=("${build_packages[@]}" python3 "$@")
+  install_build_packages
+  require_python
+  local needed=(binutils "$@")
   ! has_part deb || needed+=(dpkg-dev file)
   ! has_part rpm || needed+=(rpm)
   ! has_part image || needed+=(buildah "${image_packages[@]}")
@@ -63,11 +76,11 @@ pack_parts() {
         (cd build/"$preset" && cpack -D CPACK_DEBIAN_PACKAGE_RELEASE="$package_release" -B "$artifacts")
         ;;
       client)
-        build "$preset" troupe_testing troupe_package_headers
+        build "$preset" troupe_testing troupe_package_headers troupe_private_libraries
         packaging/bundle/pack-client --build=build/"$preset" --to="$artifacts"
         ;;
       chart) build/helm/bin/helm package packaging/helm --destination "$artifacts" ;;
-      *) packaging/bundle/pack "$part" --build=build/"$preset" --executable="$executable" --to="$artifacts" --release="$package_release" ;;
+      *) packaging/bundle/pack "$part" --build=build/"$preset" --to="$artifacts" --release="$package_release" ;;
     esac
   done
   compgen -G "$artifacts/troupe*" > /dev/null || return 0  # Some parts pack nothing.
@@ -111,14 +124,18 @@ make_docker_roots() {
   tests/release/docker-root build/docker/runtime.tar "${needs[@]}" "${health_check_packages[@]}"
 }
 
+# The tests put it into new roots at the same path, because a conda environment cannot be moved.
+install_toolchain_for_roots() { packaging/install-toolchain build/toolchain > /dev/null; }
+
 # These parts use no artifact: each compiles the source in a new system, as a new user does.
 test_source_part() {
   install_packages git mmdebstrap
   if [ "$1" = compose-from-source ]; then
-    install_packages python3-kazoo python3-yaml
+    use_python
     unpack_docker
-    tests/release/docker-root build/docker/source.tar "${build_packages[@]}" python3 dpkg-dev file adduser ca-certificates "${health_check_packages[@]}"
-    /usr/bin/python3 -B tests/release/compose_from_source.py
+    install_toolchain_for_roots
+    tests/release/docker-root build/docker/source.tar "${build_packages[@]}" libc6-dev dpkg-dev file adduser ca-certificates "${health_check_packages[@]}"
+    python3 -B tests/release/compose_from_source.py
   else
     rm -rf --one-file-system "build/$1"
     tests/release/debian-root "${1#debian-}" "build/$1"
@@ -133,10 +150,11 @@ package() {
 }
 
 publish() {
+  require_python
   case " $* " in
-    "  " | *" --help "* | *" -h "*) install_packages python3 ;;
+    "  " | *" --help "* | *" -h "*) ;;
     *)
-      install_packages python3 buildah ca-certificates
+      install_packages buildah ca-certificates
       require_from_conda helm helm kubernetes-helm
       ;;
   esac
@@ -162,7 +180,7 @@ release() {
   done
   [ ${#source_parts[@]} = 0 ] || [ ${#parts[@]} != 0 ] || return 0
   [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image compose chart sbom publish embedded disks)
-  local tests skipped=() needed=(python3-kazoo python3-pure-sasl python3-yaml openssl iproute2 debootstrap busybox-static git)
+  local tests skipped=() needed=(openssl iproute2 debootstrap busybox-static git)
   tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
   ! has_part deb || tests+='|^package/debian$|^release/(deb_service|init_machines|deploy_directory|deploy_machine|deploy_rounds|deploy_story|disaster_runbooks|from_debian|from_archive|from_one_server|live_migration)$'
   ! has_part image || tests+='|^release/(swarm|zookeeper_image)$'
@@ -175,15 +193,20 @@ release() {
   ! has_part sbom || has_part archive || parts+=(archive)
   ! has_part sbom || has_part image || parts+=(image)
   ! has_part chart || has_part image || parts+=(image)  # The pods run in it.
-  if has_part image || has_part deb; then needed+=(zookeeper default-jdk-headless libcurator-recipes-java); fi
+  if has_part image || has_part deb; then
+    require_tools java
+    needed+=(zookeeper libcurator-recipes-java)
+  fi
   if has_part deb || has_part rpm; then needed+=(mmdebstrap systemd-container openssh-client); fi
   ! has_part disks || needed+=(e2fsprogs xfsprogs)
-  ! has_part client || needed+=(clang libgtest-dev)
+  ! has_part client || needed+=(clang-22 libgtest-dev)
+  ! has_part embedded || needed+=(g++-12)  # It built the plug-ins of the release before.
   step "install"
+  use_python
   install_for_parts "${needed[@]}"
   [[ $tests != *chart* && $tests != *kubelet* ]] || require_from_conda kubernetes kubectl kubernetes-server kubernetes-client kubernetes-node etcd
   ! has_part kubelet || [ -e build/guest/complete ] || tests/release/guest/make-root build/guest
-  ! has_part client || require_from_conda gxx14 g++ gxx=14 sysroot_linux-64=2.34 openssl=3
+  ! has_part deb || install_toolchain_for_roots
   if has_part archive || has_part deb; then install_rclone; fi
   ! has_part deb || unpack_prometheus
   ! has_part sbom || require_from_conda syft syft syft
@@ -195,7 +218,7 @@ release() {
   step "tests"
   [[ $tests != *image* && $tests != *compose* ]] || make_docker_roots
   if has_part deb || has_part rpm; then make_machine_root; fi
-  build release troupe bank
+  build release troupe bank throwing_plugin
   ! has_part compose || build release client_actor
   ! has_part deb || build release installed
   ctest --preset release -L release -R "$tests" "${skipped[@]}"

@@ -6,6 +6,8 @@ on:
     branches: [main]
     tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
@@ -22,7 +24,7 @@ jobs:
         run: |
           apt-get update
           apt-get upgrade --yes  # The release bundles these libraries.
-          apt-get install --yes --no-install-recommends ca-certificates curl git npm
+          apt-get install --yes --no-install-recommends ca-certificates curl git libatomic1 libc6-dev
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
@@ -32,6 +34,25 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - name: Install GCC, CMake and Python
+        run: |
+          packaging/install-toolchain /opt/toolchain
+          echo /opt/toolchain/bin >> "$GITHUB_PATH"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      - name: Install Maven
+        env:
+          MAVEN: 3.10.3
+        run: |
+          curl --fail --silent --show-error --location --output /tmp/maven.tar.gz \
+            "https://archive.apache.org/dist/maven/maven-3/$MAVEN/binaries/apache-maven-$MAVEN-bin.tar.gz"
+          tar -xf /tmp/maven.tar.gz -C /opt
+          echo "/opt/apache-maven-$MAVEN/bin" >> "$GITHUB_PATH"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
       - uses: actions/setup-go@v6
         with:
           go-version-file: tests/applications/programs/go-client/go.mod
@@ -44,7 +65,10 @@ jobs:
             echo "The tag is $GITHUB_REF_NAME, but the version is $version. Tag this commit as v$version, or change the version." >&2
             exit 1
           fi
-      - run: .ci/run
+      - if: github.event_name != 'schedule' && github.ref_type != 'tag'
+        run: .ci/run
+      - if: github.event_name == 'schedule' || github.ref_type == 'tag'
+        run: .ci/run --all
       - if: github.ref_type == 'tag'
         run: ./dev release
       - if: github.ref_type == 'tag'

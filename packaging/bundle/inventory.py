@@ -1,4 +1,4 @@
-"""Describes the Debian packages that an artifact contains: as notices, as an SBOM, and as scanners of images expect them."""
+"""Describes the Debian packages and GCC's runtime that an artifact contains: as notices, as an SBOM, and as scanners of images expect them."""
 
 import hashlib
 import json
@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
+from gcc_runtime import GccRuntime
 from system import Package, output
 
 SBOM = "sbom.cdx.json"
@@ -26,18 +27,20 @@ def warn_of_updates(packages: list[Package]) -> None:
               "Before you publish, run `apt-get update && apt-get upgrade`, and pack again.", file=sys.stderr)
 
 
-def write_notices(packages: list[Package], bundle: Path) -> None:
+def write_notices(packages: list[Package], runtime: GccRuntime, bundle: Path) -> None:
     # Debian's notices refer to these texts.
     shutil.copytree("/usr/share/common-licenses", bundle / "licenses/common-licenses")
-    lines = ["Debian package\tversion\tsource package\tfiles"]
+    lines = ["package\tversion\tsource package\tfiles"]
     for package in packages:
         shutil.copy(package.notice, bundle / "licenses" / package.name)
         lines.append(f"{package.name}\t{package.version}\t{package.source}={package.source_version}\t{' '.join(sorted(package.files))}")
+    shutil.copy(runtime.notice, bundle / "licenses" / runtime.name)
+    lines.append(f"{runtime.name}\t{runtime.version}\t(gcc.gnu.org)\t{' '.join(file.name for file in runtime.libraries)}")
     (bundle / "libraries.tsv").write_text("\n".join(lines) + "\n")
 
 
 def distribution() -> tuple[str, str]:
-    """A cross build takes its packages from this machine's release too. Debian testing has no number."""
+    """Debian testing has no number."""
     release = platform.freedesktop_os_release()
     return release["ID"], release.get("VERSION_ID") or release["VERSION_CODENAME"]
 
@@ -58,7 +61,14 @@ def library(name: str, version: str, **qualifiers: str) -> dict[str, Any]:
     return {"type": "library", "bom-ref": purl, "supplier": {"name": vendor}, "name": name, "version": version, "purl": purl}
 
 
-def write_sbom(packages: list[Package], bundle: Path, name: str, version: str) -> None:
+def runtime_component(runtime: GccRuntime) -> dict[str, Any]:
+    purl = f"pkg:generic/{runtime.name}@{runtime.version}"
+    return {"type": "library", "bom-ref": purl, "supplier": {"name": "GNU"}, "name": runtime.name, "version": runtime.version, "purl": purl,
+            "cpe": f"cpe:2.3:a:gnu:gcc:{runtime.version}:*:*:*:*:*:*:*",
+            "externalReferences": [{"type": "license", "url": f"licenses/{runtime.name}"}]}
+
+
+def write_sbom(packages: list[Package], runtime: GccRuntime, bundle: Path, name: str, version: str) -> None:
     vendor, release = distribution()
     components = {vendor: {"type": "operating-system", "bom-ref": vendor, "name": vendor, "version": release}}
     contents: dict[str, list[str]] = {name: []}
@@ -67,6 +77,7 @@ def write_sbom(packages: list[Package], bundle: Path, name: str, version: str) -
         components[component["bom-ref"]] = component
         contents.setdefault(parent, []).append(component["bom-ref"])
 
+    add(runtime_component(runtime), name)
     for package in packages:
         # Debian's advisories name the source package.
         component = library(package.name, package.version, arch=package.architecture, upstream=f"{package.source}@{package.source_version}")

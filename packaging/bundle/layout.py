@@ -5,6 +5,7 @@ import shutil
 import tarfile
 from pathlib import Path
 
+from gcc_runtime import GccRuntime
 from system import Package, System, installed_package, output
 
 PACKAGING = Path(__file__).resolve().parents[1]
@@ -16,31 +17,32 @@ CONSOLE_NOTICES = "server/console-licenses.txt"
 
 
 def console_packages(build: Path) -> list[Package]:
-    """A cross build also embeds this machine's JavaScript libraries."""
     notices = build / CONSOLE_NOTICES
     names = re.findall(r"(?m)^==== (\S+)$", notices.read_text()) if notices.exists() else []
     if not names:
         raise SystemExit(f"{build} was built without the console: install the libraries that CMake reports as missing, and build again")
-    return [installed_package(Path("/"), name, {"(compiled in)"}) for name in names]
+    return [installed_package(name, {"(compiled in)"}) for name in names]
 
 
-def add_program(bundle: Path, executable: Path, build: Path, system: System) -> None:
+def add_program(bundle: Path, executable: Path, runtime: GccRuntime, build: Path, system: System) -> None:
     for directory in "bin", "lib", "libexec", "licenses":
         (bundle / directory).mkdir(parents=True)
     libraries = bundle / "lib"
     shutil.copy(PACKAGING / "bundle/launcher", bundle / "bin/troupe")
-    output(f"{system.triplet}-strip", "-o", bundle / "libexec/troupe", executable)
-    system.copy_needed(executable, libraries)
+    output("strip", "-o", bundle / "libexec/troupe", executable)
+    runtime.copy_to(libraries)  # This comes first, or Debian's older libraries would take these names.
+    for file in executable, *runtime.libraries:
+        system.copy_needed(file, libraries)
     for name in LOADED_LATER:
         system.copy(system.library(name), libraries / Path(name).name, libraries)
     for header in HEADER_ONLY:
-        system.record(system.root / "usr/include" / header, "(compiled in)")
+        system.record(Path("/usr/include", header), "(compiled in)")
     loader, = libraries.glob("ld-linux*")
     (libraries / "troupe").symlink_to(loader.name)
     shutil.copy(build / CONSOLE_NOTICES, bundle / "licenses")
 
 
-def add_documents(bundle: Path, native_executable: Path) -> None:
+def add_documents(bundle: Path, executable: Path) -> None:
     documents = bundle / "share/doc/troupe"
     documents.mkdir(parents=True, exist_ok=True)
     names = re.findall(r"(?m)^[^#\n].*", (PACKAGING / "documents.txt").read_text())
@@ -49,7 +51,7 @@ def add_documents(bundle: Path, native_executable: Path) -> None:
             shutil.copytree(SOURCE / name, documents / name)
         else:
             shutil.copy(SOURCE / name, documents)
-    output(native_executable, f"--write-manual={bundle}/share")
+    output(executable, f"--write-manual={bundle}/share")
 
 
 def normalized(entry: tarfile.TarInfo) -> tarfile.TarInfo:

@@ -1,6 +1,6 @@
-"""Copies files out of a Debian root, with the libraries that they need, and records their packages."""
+"""Copies files of this Debian system, with the libraries that they need, and records their packages."""
 
-import glob
+import platform
 import re
 import shutil
 import subprocess
@@ -24,43 +24,33 @@ class Package:
     files: set[str]
 
 
-def installed_package(root: Path, package: str, files: set[str]) -> Package:
+def installed_package(package: str, files: set[str]) -> Package:
     fields = "${Package}\t${Version}\t${Architecture}\t${source:Package}\t${source:Version}\t${Built-Using} ${Static-Built-Using}"
-    row = output("dpkg-query", f"--admindir={root / 'var/lib/dpkg'}", "--show", f"--showformat={fields}", package)
+    row = output("dpkg-query", "--show", f"--showformat={fields}", package)
     name, version, architecture, source, source_version, static = row.split("\t")
     built_using = sorted(set(re.findall(r"([^\s,]+) \(= (\S+)\)", static)))
-    return Package(name, version, architecture, source, source_version, built_using, root / "usr/share/doc" / name / "copyright", files)
+    return Package(name, version, architecture, source, source_version, built_using, Path("/usr/share/doc", name, "copyright"), files)
 
 
 class System:
-    def __init__(self, root: Path, machine: str) -> None:
-        self.root = root.resolve()
-        self.triplet = f"{machine}-linux-gnu"
+    def __init__(self) -> None:
         self.used: dict[str, set[str]] = {}
         self.copies: dict[str, Path] = {}  # Where each copied file is, by its name in `used`.
         # dpkg may list a file with or without /usr.
-        self.owners = {file.removeprefix("/usr"): listing.stem for listing in self.root.glob("var/lib/dpkg/info/*.list")
+        self.owners = {file.removeprefix("/usr"): listing.stem for listing in Path("/var/lib/dpkg/info").glob("*.list")
                        for file in listing.read_text(errors="replace").splitlines()}
 
     def find(self, path: str) -> Path:
-        for prefix in self.root / "usr", self.root:
+        for prefix in Path("/usr"), Path("/"):
             if (prefix / path).exists():
                 return prefix / path
-        raise SystemExit(f"{self.root} has neither usr/{path} nor {path}: install its package")
+        raise SystemExit(f"This system has neither /usr/{path} nor /{path}: install its package")
 
     def library(self, name: str) -> Path:
-        return self.find(f"lib/{self.triplet}/{name}")
-
-    def owner(self, file: Path) -> str | None:
-        return self.owners.get(f"/{file.resolve().relative_to(self.root)}".removeprefix("/usr"))
-
-    def packaged_version(self, file: Path) -> Path:
-        """ldconfig points a library's name to its newest version, which a separately installed compiler may have brought."""
-        versions = file, *sorted(file.parent.glob(glob.escape(file.name) + ".[0-9]*"))
-        return next((version for version in versions if self.owner(version)), file)
+        return self.find(f"lib/{platform.machine()}-linux-gnu/{name}")
 
     def record(self, file: Path, name: str) -> None:
-        owner = self.owner(file)
+        owner = self.owners.get(str(file.resolve()).removeprefix("/usr"))
         if owner is None:
             raise SystemExit(f"{file} belongs to no package, so its license is unknown: use Debian's build of it")
         self.used.setdefault(owner, set()).add(name)
@@ -68,16 +58,15 @@ class System:
     def copy(self, file: Path, to: Path, libraries: Path) -> None:
         if to.exists():
             return
-        source = self.packaged_version(file)
-        self.record(source, file.name)
-        shutil.copy(source, to)
+        self.record(file, file.name)
+        shutil.copy(file, to)
         self.copies[file.name] = to
-        self.copy_needed(source, libraries)
+        self.copy_needed(file, libraries)
 
     def copy_needed(self, program: Path, libraries: Path) -> None:
-        # Unlike ldd, this works for another architecture.
+        """Leaves the libraries that the directory already has."""
         for name in re.findall(r"\(NEEDED\).*\[(.*)\]", output("readelf", "--dynamic", program)):
             self.copy(self.library(name), libraries / name, libraries)
 
     def packages(self) -> list[Package]:
-        return [installed_package(self.root, package, files) for package, files in self.used.items()]
+        return [installed_package(package, files) for package, files in self.used.items()]

@@ -32,6 +32,8 @@ class DebianPackage(unittest.TestCase):
         depends = run("dpkg-deb", "-f", self.package, "Depends")
         for name in ("adduser", "libc6", "libisal2", "liblmdb0", "libsystemd0"):
             self.assertIn(name, depends)
+        self.assertNotIn("libstdc++", depends)
+        self.assertIn("RUNTIME LIBRARY EXCEPTION", (self.root / "usr/share/doc/troupe/gcc-runtime-license.txt").read_text())
 
     def test_its_configuration_is_kept_by_upgrades_and_listens_on_this_machine_only(self):
         self.assertEqual((self.root / "DEBIAN" / "conffiles").read_text(), "/etc/troupe/node.conf\n")

@@ -31,6 +31,9 @@ def install(build, directory):
     assert "bin/troupe" in whole and "include/troupe/client.hpp" in whole, whole
     exported = run("nm", "--dynamic", "--demangle", prefix / "bin" / "troupe")
     assert "node_actor_setup::client" in exported and " troupe::client::" not in exported, "a plug-in would call the node's client library"
+    assert "Library runpath: [$ORIGIN/../lib/troupe]" in run("readelf", "--dynamic", prefix / "bin" / "troupe")
+    for name in "libstdc++.so.6", "libgcc_s.so.1":
+        assert f"{prefix}/bin/../lib/troupe/{name}" in run("ldd", prefix / "bin" / "troupe"), f"the node takes the system's {name}"
     # Each component alone, for packages of them.
     parts = []
     for component in "troupe", "dev":

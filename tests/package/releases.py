@@ -1,6 +1,6 @@
 """The examples and plug-ins of the release before build against this library, and run: releases.py BUILD_DIRECTORY.
 
-The plug-ins run twice: rebuilt, and as binaries that were compiled with the headers of that release."""
+The plug-ins run twice: rebuilt, and as binaries that were compiled with the headers and the compiler of that release."""
 
 import hashlib
 import json
@@ -12,6 +12,7 @@ import tempfile
 from building import SOURCE, actor_ports, cached, run
 
 RELEASE = (SOURCE / "tests/releases.txt").read_text().splitlines()[-1].split()[0]
+COMPILER_OF_RELEASE = "g++-12"
 PLUGINS = ["examples/request_type/bank.cpp", "examples/node_actor/tally.cpp", "tests/package/outside/plugin.cpp"]
 # Only the examples follow the manual. The test programs may use internal headers, so today's versions are built against this library.
 REBUILT_PLUGINS = [*PLUGINS[:-1], SOURCE / PLUGINS[-1]]
@@ -29,17 +30,17 @@ class Builder:
         self.libraries = run("pkg-config", "--libs", "troupe", env=environment).split()
         self.named_libraries = run("pkg-config", "--libs", "troupe-named", env=environment).split()
 
-    def build(self, tree, name, *flags, libraries=None):
+    def build(self, tree, name, *flags, libraries=None, compiler=None):
         """A source is built once for each set of flags."""
         source = tree / name
         result = self.directory / (source.stem + "-" + hashlib.sha256(source.read_bytes() + repr(flags).encode()).hexdigest()[:8])
         if not result.exists():
-            run(self.compiler, "-std=c++20", *flags, *self.headers, f"-I{tree}", source, *source.parent.glob("*.c++"), "-o", result,
+            run(compiler or self.compiler, "-std=c++20", *flags, *self.headers, f"-I{tree}", source, *source.parent.glob("*.c++"), "-o", result,
                 *(libraries or self.libraries))
         return result
 
-    def plugin(self, tree, name, *flags):
-        return self.build(tree, name, "-shared", "-fPIC", *flags)
+    def plugin(self, tree, name, *flags, compiler=None):
+        return self.build(tree, name, "-shared", "-fPIC", *flags, compiler=compiler)
 
 
 def extract(release, to, *paths):
@@ -80,7 +81,7 @@ def check(release, builder):
         assert "Grace has seat 2" in sales, sales
 
     headers = extract(release, builder.directory / (release + "-headers"), "actors", "base", "client", "cluster", "include", "schema")
-    run_programs(users, [builder.plugin(tree, name, f"-I{headers}", f"-I{headers}/include") for name in PLUGINS])
+    run_programs(users, [builder.plugin(tree, name, f"-I{headers}", f"-I{headers}/include", compiler=COMPILER_OF_RELEASE) for name in PLUGINS])
     print(f"{release}: {len(users + examples)} programs and {len(PLUGINS)} plug-ins work", flush=True)
 
 

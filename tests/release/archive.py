@@ -2,12 +2,14 @@
 
 import os
 import shutil
+import sys
 import unittest
 
 import artifacts
 import harness
 import runbook
 import s3_server
+import throwing_plugin
 from artifacts import BUILD, MACHINE, VERSION, run
 
 
@@ -42,6 +44,14 @@ class Archive(unittest.TestCase):
         listed = {file for package, version, _, files in rows for file in files.split()
                   if version and (self.bundle / "licenses" / package).read_text()}
         self.assertEqual({file.name for file in (self.bundle / "lib").iterdir() if not file.is_symlink()} - listed, set())
+
+    def test_a_plugin_of_gcc_16_passes_the_check_and_throws(self):
+        throwing_plugin.copy_to(self.root / "tmp")
+        shutil.copy("/bin/busybox", self.root / "bin/grep")
+        port = harness.free_ports(1)
+        self.sh(f"troupe up --dir=zoo --nodes=1 --base-port={port} --set=plugins=/tmp/throwing.so")
+        self.sh(throwing_plugin.CALL.format(cli=f"troupe cli -server 127.0.0.1:{port}"))
+        self.assertIn("would start", self.sh("troupe down --dir=zoo; troupe node --check --config-file=zoo/node-1/node.conf"))
 
     def test_tls_follows_the_hosts_openssl_cnf_as_far_as_the_bundled_openssl_can(self):
         (self.root / "etc/ssl").mkdir()
@@ -79,7 +89,7 @@ class Archive(unittest.TestCase):
                       --set='backup={{to = "{s3.url('a')}", s3-endpoint = "{s3.endpoint}"}}'""")
         nodes = harness.External(",".join(f"127.0.0.1:{port + index}" for index in range(3)))
         nodes.wait_for_all()
-        run("/usr/bin/python3", harness.SOURCE / "examples/request_type/transfer.py", nodes.connect)
+        run(sys.executable, harness.SOURCE / "examples/request_type/transfer.py", nodes.connect)
         harness.wait_until(lambda: list(s3.bucket.glob("a/*.backup")), "a node has taken a backup by itself")
         self.sh("troupe backup now --dir=zoo; troupe down --dir=zoo; rm -r zoo/node-*/data")
         self.assertTrue(harness.is_free(port))

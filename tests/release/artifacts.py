@@ -13,6 +13,7 @@ import tempfile
 import harness
 
 BUILD = harness.SOURCE / "build"
+TOOLCHAIN = (BUILD / "toolchain").resolve()  # of packaging/install-toolchain
 VERSION = harness.run("--version")[1].split()[1] if harness.EXECUTABLE else None  # A part that compiles in a container has none.
 MACHINE = platform.machine()
 # In RHEL's manner: strict, with a key, a provider and an algorithm that the bundled OpenSSL does not know.

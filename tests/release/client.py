@@ -1,4 +1,4 @@
-"""The client archive, outside the checkout, with three compilers. CLIENT_ARCHIVE and GXX14_PREFIX replace what `./dev release` makes."""
+"""The client archive, outside the checkout, with GCC 16 and clang 22. CLIENT_ARCHIVE replaces what `./dev release` makes."""
 
 import os
 import pathlib
@@ -8,9 +8,7 @@ import tempfile
 import unittest
 
 import harness
-from artifacts import BUILD, MACHINE, VERSION, artifact, run
-
-GXX14 = pathlib.Path(os.environ.get("GXX14_PREFIX", BUILD / "gxx14"))
+from artifacts import MACHINE, VERSION, artifact, run
 
 
 class ClientArchive(unittest.TestCase):
@@ -28,16 +26,20 @@ class ClientArchive(unittest.TestCase):
         self.assertEqual(run(program), "hello\nNONODE\n")
         self.assertNotRegex(run("readelf", "--dynamic", program), "libcapnp|libkj|libcaf")
 
-    def test_the_compilers_of_the_system_build_by_pkg_config(self):
-        for compiler in "g++", "clang++":
-            self.compile(compiler, "app.cpp")
-            self.check(self.dir / "app")
+    def test_both_compilers_build_by_pkg_config_and_the_program_takes_the_archives_runtime(self):
+        gcc = pathlib.Path(run("g++", "-print-libgcc-file-name").strip()).parent
+        for compiler in ["g++"], ["clang++-22", f"--gcc-install-dir={gcc}"]:
+            self.compile(*compiler, "app.cpp", "-Wl,-rpath,$ORIGIN/../lib/troupe")
+            (self.prefix / "bin").mkdir(exist_ok=True)
+            program = (self.dir / "app").rename(self.prefix / "bin/app")
+            self.check(program)
+            for name in "libstdc++.so.6", "libgcc_s.so.1":
+                self.assertIn(f"{self.prefix}/bin/../lib/troupe/{name}", run("ldd", program))
 
-    def test_gcc_14_builds_by_cmake_with_an_older_c_library_and_without_the_headers_of_the_system(self):
-        run("cmake", "-G", "Ninja", "-S", self.dir, "-B", self.dir / "build", f"-DCMAKE_CXX_COMPILER={GXX14}/bin/g++",
-            f"-DCMAKE_PREFIX_PATH={self.prefix};{GXX14}", f"-DOPENSSL_ROOT_DIR={GXX14}")
+    def test_cmake_builds_without_the_headers_of_other_libraries(self):
+        run("cmake", "-G", "Ninja", "-S", self.dir, "-B", self.dir / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}")
         run("cmake", "--build", self.dir / "build")
-        self.assertNotRegex(run("ninja", "-C", self.dir / "build", "-t", "deps"), r" /usr/include|/openssl/")
+        self.assertNotRegex(run("ninja", "-C", self.dir / "build", "-t", "deps"), "/(capnp|kj|caf|openssl|spdlog|fmt|nlohmann)/")
         self.check(self.dir / "build/app")
 
     def test_the_test_of_the_guide_works_under_googletest_with_the_capn_proto_of_the_program(self):
@@ -47,8 +49,8 @@ class ClientArchive(unittest.TestCase):
         (self.dir / "test.cpp").write_text("#include <gtest/gtest.h>\n" + code)
         shutil.copy(harness.SOURCE / "examples/request_type/bank.capnp", self.dir)
         run("capnp", "compile", "-oc++", "bank.capnp", cwd=self.dir)
-        # The program brings Debian's Cap'n Proto, which does not compile with a newer g++ in PATH.
-        self.compile("/usr/bin/g++", "test.cpp", "bank.capnp.c++", "-lgtest_main", "-lgtest", "-lcapnp", "-lkj")
+        self.compile("g++", f"-isystem{self.prefix}/lib/cmake/troupe/capnp-0.9", "test.cpp", "bank.capnp.c++",
+                     "-lgtest_main", "-lgtest", "-lcapnp", "-lkj")
         self.assertIn("ann has 70\nstill held\n", run(self.dir / "app"))
 
 

@@ -20,7 +20,7 @@ NODE_CONF = "packaging/container/compose/node.conf"
 
 def setUpModule():
     engine.start_daemon()
-    docker("import", BUILD / "docker/runtime.tar", engine.DEBIAN)
+    engine.import_base_images(BUILD / "docker/runtime.tar")
 
 
 def fetch(url):

@@ -7,14 +7,17 @@ import subprocess
 import artifacts
 import engine
 import harness
-from artifacts import BUILD, run
+from artifacts import BUILD, TOOLCHAIN, run
 from engine import docker
 
 
 def setUpModule():
     engine.start_daemon()
     # ccache hashes the locale.
-    docker("import", "--change=ENV LANG=C.UTF-8", BUILD / "docker/source.tar", engine.DEBIAN)
+    engine.import_base_images(BUILD / "docker/source.tar", "--change=ENV LANG=C.UTF-8")
+    # The build can fetch nothing, so install-toolchain must find its work done.
+    file = f"FROM {engine.DEBIAN}\nCOPY . {TOOLCHAIN}\nRUN ln -s {TOOLCHAIN} /opt/toolchain\n"
+    docker("build", f"--tag={engine.DEBIAN}", "--file=-", TOOLCHAIN, input=file)
     if cache := os.environ.get("CCACHE_DIR"):
         # A build has no mounts.
         file = f"FROM {engine.DEBIAN}\nCOPY . /root/.cache/ccache\n"

@@ -8,7 +8,7 @@ import unittest
 
 import artifacts
 import harness
-from artifacts import VERSION, run
+from artifacts import TOOLCHAIN, VERSION, run
 
 
 class Deb(unittest.TestCase):
@@ -36,14 +36,15 @@ class Deb(unittest.TestCase):
         self.assertIn("kept", self.inside("troupe", "cli", "-server", f"127.0.0.1:{port}", "create /a kept; get /a"))
         self.inside("troupe", "down", "--dir=/zoo")
 
-    def test_the_guide_needs_only_the_packages_that_it_names(self):
+    def test_the_guide_needs_only_the_toolchain_and_the_packages_that_it_names(self):
         for name in "troupe", "troupe-dev":
             shutil.copy(artifacts.artifact(f"{name}_{VERSION}-1_*.deb"), self.root)
         packages = re.search(r"`apt install ([^`]*\.deb)`", (harness.SOURCE / "docs/build-on-troupe.md").read_text())[1]
-        self.inside("sh", "-c", f"apt-get update && apt-get install -y {packages} python3-kazoo")
+        self.inside("sh", "-c", f"apt-get update && apt-get install -y {packages}")
+        artifacts.bind(TOOLCHAIN, self.root / TOOLCHAIN.relative_to("/"), read_only=True)
         for folder in "docs", "tests":
             shutil.copytree(harness.SOURCE / folder, self.root / "source" / folder, symlinks=True)
-        self.inside("env", "--chdir=/source/tests/package", "TROUPE=/usr/bin/troupe", "python3", "-B", "-c",
+        self.inside("env", "--chdir=/source/tests/package", f"PATH={TOOLCHAIN}/bin:/usr/bin", "TROUPE=/usr/bin/troupe", "python3", "-B", "-c",
                     "import guide, pathlib; guide.follow(pathlib.Path('/tmp/guide'), '/usr/bin')")
 
 

@@ -191,6 +191,7 @@ class ServiceSettings(DeploymentTest):
     def test_the_check_of_an_unpacked_release(self):
         self.boot("zoo1").install_troupe()
         self.sh(1, "dpkg-deb -x /share/troupe.deb 'un packed' && systemctl start troupe")
+        self.sh(1, "rm -r /usr/lib/troupe")  # The check must use the libraries of the unpacked release.
 
         def check(options="", succeeds=True):
             return self.sh(1, f"'un packed/usr/bin/troupe' node --check {options}", succeeds=succeeds)

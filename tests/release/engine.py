@@ -16,6 +16,7 @@ import harness
 from artifacts import BUILD, run
 
 DEBIAN = "docker.io/library/debian:12-slim"
+MICROMAMBA = "docker.io/mambaorg/micromamba:2"
 
 
 def docker(*arguments, **options):
@@ -44,8 +45,12 @@ def start_daemon():
     (home / "resolv.conf").write_text("nameserver 127.0.0.1\n")
     run("mount", "--bind", home / "resolv.conf", "/etc/resolv.conf")
     # The daemon and its containerd have fixed paths in /run and /opt.
-    for kind, point in ("tmpfs", "/run"), ("tmpfs", "/opt"), ("sysfs", "/sys"), ("cgroup2", "/sys/fs/cgroup"):
+    for kind, point in ("tmpfs", "/run"), ("sysfs", "/sys"), ("cgroup2", "/sys/fs/cgroup"):
         run("mount", "-t", kind, "none", point)
+    # The files in /opt stay visible, because they may include this Python.
+    for name in "upper", "work":
+        os.mkdir(f"/run/opt-{name}")
+    run("mount", "-t", "overlay", "-o", "lowerdir=/opt,upperdir=/run/opt-upper,workdir=/run/opt-work", "none", "/opt")
     for name in [name for name in os.environ if name.startswith(("DOCKER_", "COMPOSE_"))]:
         del os.environ[name]
     os.environ.update(PATH=f"{BUILD}/docker/usr/bin:{BUILD}/docker/usr/sbin:/usr/sbin:/usr/bin", DOCKER_HOST="unix:///run/test-docker.sock",
@@ -60,6 +65,12 @@ def start_daemon():
     unittest.addModuleCleanup(daemon.terminate)
     harness.wait_until(lambda: daemon.poll() is not None or attempt("version")[0] == 0, "the daemon answers")
     assert daemon.poll() is None, (home / "log").read_text()
+
+
+def import_base_images(debian_root, *options):
+    """Stand-ins for the images that the Containerfile names. That of micromamba has an empty file, because nothing can be fetched."""
+    docker("import", *options, debian_root, DEBIAN)
+    docker("build", f"--tag={MICROMAMBA}", "-", input=f"FROM {DEBIAN}\nRUN touch /bin/micromamba\n")
 
 
 def load_packed_image():

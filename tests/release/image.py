@@ -10,6 +10,7 @@ import engine
 import harness
 import public_services
 import runbook
+import throwing_plugin
 import zookeeper_files
 from artifacts import run
 from engine import attempt, docker
@@ -39,6 +40,14 @@ class Image(engine.DockerTest):
         self.assertEqual(self.inside("zoo", "sh", "-c", "id -u; echo ruok | nc -w 30 127.0.0.1 2181").split(), ["10001", "imok"])
         self.compose("stop")
         self.assertEqual(engine.inspect(self.container("zoo"))["State"]["ExitCode"], 0)
+
+    def test_a_plugin_of_gcc_16_passes_the_check_and_throws(self):
+        throwing_plugin.copy_to(self.dir)
+        (self.dir / "node.conf").write_text('[troupe]\ndata-dir = "/var/lib/troupe"\nplugins = ["/etc/troupe/throwing.so"]\n')
+        self.start(zoo={"volumes": [f"{self.dir}:/etc/troupe:ro"], **CAREFUL})
+        self.wait_until_healthy("zoo")
+        self.inside("zoo", "sh", "-c", throwing_plugin.CALL.format(cli="troupe cli"))
+        self.assertIn("would start", self.inside("zoo", "troupe", "node", "--check", "--config-file=/etc/troupe/node.conf"))
 
     def test_the_next_container_has_the_data_of_a_new_volume(self):
         for volume, user, variables in (("/bitnami", "1001", {"ALLOW_ANONYMOUS_LOGIN": "yes"}),

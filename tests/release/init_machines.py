@@ -256,7 +256,7 @@ class WalkThrough(MachinesTest):
         for name in "ca.pem", "billing.pem":
             (self.machines.home / name).write_text(self.on("admin", f"cat prod/{name}"))
         program = Runbook("production.md", "Connect applications", None, {}).block("python")
-        self.sh(WORKSTATION, "/usr/bin/python3 -c " + shlex.quote(program))
+        self.sh(WORKSTATION, shlex.join([sys.executable, "-c", program]))
         self.assertEqual(self.cli("admin", "getAcl /billing/invoices"), "'x509,'CN=billing\n: cdrwa\n")
 
     def main_pids(self):

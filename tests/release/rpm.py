@@ -17,8 +17,7 @@ class Rpm(ServicePackage, MachinesTest):
         self.sh(1, "rpm --nodeps --install /share/first.rpm")
 
     def upgrade(self):
-        run(harness.SOURCE / "packaging/bundle/pack", "rpm", f"--build={BUILD}/release", f"--executable={harness.EXECUTABLE}",
-            "--release=2", f"--to={self.machines.share}")
+        run(harness.SOURCE / "packaging/bundle/pack", "rpm", f"--build={BUILD}/release", "--release=2", f"--to={self.machines.share}")
         self.sh(1, "rpm --nodeps --upgrade /share/troupe-*.rpm")
 
     def remove(self):

@@ -13,6 +13,7 @@ from loaded_image import LoadedImage
 
 PRODUCT = ["base", "schema", "cluster", "persistence", "client", "migration", "actors", "server", "tools", "include"]
 CONSOLE = {"libjs-chart.js", "libjs-codemirror", "node-diff"}
+GCC_RUNTIME = {"libstdc++.so.6", "libgcc_s.so.1"}
 PROGRAMS = {"bash", "busybox-static", "curl", "netcat-openbsd", "util-linux", "ca-certificates"}
 
 
@@ -47,7 +48,7 @@ class Sbom(unittest.TestCase):
     def assert_complete(self, report, bundle, more=()):
         found = debian_packages(report)
         libraries = owners(f"*/{MACHINE}-linux-gnu/*/{file.name}" if file.name == "legacy.so" else f"*/{MACHINE}-linux-gnu/{file.name}"
-                           for file in (bundle / "lib").iterdir() if not file.is_symlink())
+                           for file in (bundle / "lib").iterdir() if not file.is_symlink() and file.name not in GCC_RUNTIME)
         self.assertEqual({*libraries, *CONSOLE, *more} - set(found), set())
         found = {name: package for name, package in found.items() if "arch=source" not in package["purl"]}
         self.assertEqual({name: package["version"] for name, package in found.items()}, field("Version", found))
@@ -91,7 +92,9 @@ class Sbom(unittest.TestCase):
         archive = artifacts.artifact(f"troupe-{VERSION}-linux-{MACHINE}.tar.gz")
         bundle = artifacts.scratch()
         run("tar", "xf", archive, "--strip-components=1", "-C", bundle)
-        self.assert_complete(scan(f"file:{archive}", "--select-catalogers=+sbom-cataloger"), bundle)
+        report = scan(f"file:{archive}", "--select-catalogers=+sbom-cataloger")
+        self.assert_complete(report, bundle)
+        self.assertIn("pkg:generic/gcc-runtime@" + run("g++", "-dumpfullversion").strip(), [one["purl"] for one in report["artifacts"]])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,7 @@
 """What the .deb and the RPM have in common, on a machine with systemd."""
 
+import throwing_plugin
+
 
 class ServicePackage:
     """A subclass is a MachinesTest that has install(), upgrade() and remove()."""
@@ -16,6 +18,16 @@ class ServicePackage:
 
     def wait_until_serving(self):
         self.machines.wait_for_output(1, "systemctl status --lines=0 troupe", "leading epoch")
+
+    def test_a_plugin_of_gcc_16_passes_the_check_and_throws(self):
+        self.boot("zoo1")
+        self.install()
+        throwing_plugin.copy_to(self.machines.share)
+        self.sh(1, """echo 'plugins = ["/share/throwing.so"]' >> /etc/troupe/node.conf""")
+        self.assertIn("would start", self.sh(1, "umask 077 && troupe node --check"))
+        self.sh(1, "systemctl start troupe")
+        self.wait_until_serving()
+        self.sh(1, throwing_plugin.CALL.format(cli="troupe cli"))
 
     def test_an_upgrade_restarts_the_service_and_keeps_its_configuration_and_data(self):
         self.start_service()

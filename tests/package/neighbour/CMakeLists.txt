@@ -1,6 +1,6 @@
 # A program of somebody else's with folders and files named as Troupe's, and without a word on the version of C++. With
 # TROUPE_REPOSITORY it takes Troupe from there, otherwise an installed one.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(neighbour LANGUAGES CXX)
 
 if(NOT TARGET troupe::troupe)  # a part of its own build (embedded.py)

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(app LANGUAGES CXX)
 find_package(troupe 0.4 REQUIRED)
 add_executable(app app.cpp)
