@@ -6,13 +6,14 @@ strict: true
 use_directory_urls: false  # so that links work without a web server
 hooks: [pages.py, github_markdown.py, offline_search.py]
 plugins:
-  - search: {separator: '\s+'}  # not hyphens, so that log-retain-bytes is one word
+  - search:  # A hyphen or a dot within a word does not separate, so that log-retain-bytes is one word.
+      separator: '&[#\w]+;|[^\w.&-]+|(?<!\w)[.-]+|[.-]+(?!\w)'
 extra_css: [manual.css]
 extra:
   generator: false
+  polyfills: [search/worker_source.js, search_worker.js]  # Unlike extra_javascript, these run before the theme's script.
 theme:
   name: material
-  custom_dir: theme
   font: false  # the theme would load its fonts from Google
   features: [navigation.sections, search.highlight]
   palette:

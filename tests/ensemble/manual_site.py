@@ -2,7 +2,6 @@
 
 import functools
 import http.server
-import importlib.util
 import pathlib
 import subprocess
 import sys
@@ -24,7 +23,7 @@ class QuietHandler(http.server.SimpleHTTPRequestHandler):
         pass
 
 
-@unittest.skipUnless(browser.installed and importlib.util.find_spec("mkdocs"), "needs chromium, chromium-driver and the packages of ./dev docs")
+@unittest.skipUnless(browser.installed, "needs chromium and chromium-driver")
 class Site(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
