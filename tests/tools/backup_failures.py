@@ -1,4 +1,5 @@
 """Scheduled backups neither stop nor lose data silently: under other settings, and when the worker, a file or the mount is lost."""
+import ctypes
 import fcntl
 import json
 import os
@@ -309,7 +310,7 @@ class GracefulStop(ScheduledBackups):
         self.client()
         self.wait_until("the upload", waits.exists)
         worker = self.backup_process()
-        with open(os.pidfd_open(self.ensemble.pid(1))) as exit_of_node:
+        with open(ctypes.CDLL(None).pidfd_open(self.ensemble.pid(1), 0)) as exit_of_node:  # Portable builds of Python lack os.pidfd_open.
             self.ensemble.signal(1, signal.SIGTERM)
             self.assertTrue(select.select([exit_of_node], [], [], harness.PATIENCE_S)[0])
         if harness.alive(worker):  # Its priority is low, so it may starve on a busy machine.

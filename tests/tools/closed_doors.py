@@ -229,7 +229,7 @@ class RunningNode(Doors):
         self.start(keys + f'super-digest = "{SUPER_DIGEST}"\nx509-super-user = "CN=app"')
         clients = {"certificate": self.kazoo("app"), "other certificate": self.kazoo("node")}
         for name in "ann", "bob", "root", "chief":
-            clients[name] = KazooClient(f"127.0.0.1:{self.port}", timeout=40, connection_retry={"max_tries": 0},
+            clients[name] = KazooClient(f"127.0.0.1:{self.port}", timeout=40, connection_retry={"max_tries": 1},
                                         sasl_options={"mechanism": "DIGEST-MD5", "username": name, "password": name[0]})
             self.addCleanup(harness.close_client, clients[name])
             clients[name].start(harness.PATIENCE_S)

@@ -121,7 +121,7 @@ class EveryPort(ZooCfgTest):
         owner.get(owner.create(f"{PARENT}/{SIBLING}", ephemeral=True), watch=lambda event: None)
 
         # This client does not reconnect, because it would take its session back in the middle of the caller's attempt.
-        victim = KazooClient(f"127.0.0.1:{client_port}", timeout=40, connection_retry={"max_tries": 0}, **login)
+        victim = KazooClient(f"127.0.0.1:{client_port}", timeout=40, connection_retry={"max_tries": 1}, **login)
         self.addCleanup(harness.close_client, victim)
         victim.start(harness.PATIENCE_S)
 

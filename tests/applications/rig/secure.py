@@ -21,7 +21,7 @@ def _write_certificate(file: pathlib.Path, *options: str) -> None:
 def create_certificates(directory: pathlib.Path) -> None:
     """Troupe's executable has no part in it, because a control must not depend on that."""
     directory.mkdir()
-    _write_certificate(directory / "issuer.pem")
+    _write_certificate(directory / "issuer.pem", "-addext", "keyUsage=keyCertSign")
     subprocess.run(["openssl", "x509", "-in", directory / "issuer.pem", "-out", directory / "ca.pem"], check=True)
     issued = ("-CA", str(directory / "issuer.pem"), "-addext", "basicConstraints=critical,CA:FALSE")
     # Java's client verifies the name to which the address resolves.
