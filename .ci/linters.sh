@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The linters of all languages but C++, and the formatter of Python. Each function installs what it lacks. They need .ci/steps.sh and `set -e`.
+# The formatters, and the linters other than clang-tidy. Each function installs what it lacks. They need .ci/steps.sh and `set -e`.
 
 # scripts ENDING INTERPRETER: the files with that ending, and those whose first line names the interpreter.
 scripts() {
@@ -23,6 +23,12 @@ for_changed() {
   fi
   mapfile -t changed <<< "$lines"
   "${@:2}" "${changed[@]}"
+}
+
+# run_clang_format OPTION...
+run_clang_format() {
+  install_packages git clang-format-22
+  for_changed '*.[ch]pp' clang-format-22 "$@"
 }
 
 format_python() {

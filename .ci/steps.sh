@@ -1,18 +1,17 @@
 # shellcheck shell=bash
 # What ./dev and .ci/run share: installing packages, building, and timing steps. They source it in the root of the repository.
+. .ci/python.sh
+. .ci/languages.sh
 
 # shellcheck disable=SC2034  # the scripts that source this file use them
 {
-  build_packages=(g++ ccache cmake ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
+  build_packages=(libc6-dev ccache ninja-build pkg-config libcaf-dev capnproto libcapnp-dev liblmdb-dev libspdlog-dev libssl-dev libcli11-dev
     libmicrohttpd-dev libcurl4-openssl-dev libexpat1-dev libkrb5-dev libpcre2-dev libisal-dev libjs-chart.js libjs-codemirror node-diff
     libedit-dev libjemalloc-dev nlohmann-json3-dev zlib1g-dev libsnappy-dev libzstd-dev libsystemd-dev doctest-dev procps)
-  check_packages=(clang mold python3)
-  docs_packages=(mkdocs mkdocs-material python3-cmarkgfm)
-  sanitizer_packages=(clang libclang-rt-dev mold)
+  sanitizer_packages=(clang-22 libclang-rt-22-dev mold)
   sanitized_targets=(unit_tests troupe troupe-simulate)
-  short_test_packages=(git curl openssl python3-kazoo python3-pure-sasl python3-yaml libzookeeper-mt-dev zookeeper default-jdk-headless
-    maven libcurator-recipes-java)
-  test_packages=("${short_test_packages[@]}" "${docs_packages[@]}" dpkg-dev spin python3-kerberos libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
+  short_test_packages=(git curl openssl libzookeeper-mt-dev zookeeper libcurator-recipes-java)
+  test_packages=("${short_test_packages[@]}" dpkg-dev spin libsasl2-dev libsasl2-modules-gssapi-mit iproute2 nftables
     chromium chromium-driver libnss3-tools strace vde-switch vde-wirefilter)
   cores=$(nproc 2> /dev/null || echo 1)
 }
@@ -31,33 +30,44 @@ when_apt_is_free() {
   [ -z "$errors" ] || echo "$errors" >&2
 }
 
-installed_version() {
-  case $1 in
-    cmake) cmake --version | sed -n 's/^cmake version //p' ;;
-    g++) "${CXX:-g++}" -dumpversion ;;
-    libcurl4-openssl-dev) pkg-config --modversion libcurl ;;
-    libssl-dev) pkg-config --modversion openssl ;;
-  esac 2> /dev/null || true
-}
-
 offered_version() { LC_ALL=C apt-cache policy "$1" | sed -nE 's/^ *Candidate: ([0-9]+:)?([0-9][0-9.]*).*/\2/p'; }
 
-# require_versions FUNCTION...: exits if the system is too old. The first function that prints a package's version counts.
-require_versions() {
-  local minimum source found problems=
-  for minimum in cmake=3.25 g++=12 libcurl4-openssl-dev=7.88 libssl-dev=3.0; do
-    for source in "$@"; do
-      found=$("$source" "${minimum%=*}")
-      [ -z "$found" ] || break
-    done
-    printf '%s\n' "${minimum#*=}" "$found" | sort --version-sort --check=quiet ||
-      problems+="  ${minimum/=/ } or later; this system has ${found:-none}"$'\n'
+# is_at_least MINIMUM VERSION
+is_at_least() { printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; }
+
+# Exits unless PATH has the compiler and the CMake that Troupe needs. Debian has neither.
+require_compiler() {
+  local found problems=
+  found=$("${CXX:-g++}" -dumpversion 2> /dev/null || true)
+  is_at_least 16 "$found" || problems+="  GCC 16 or later as ${CXX:-g++}; this system has ${found:-none}"$'\n'
+  found=$(cmake --version 2> /dev/null | sed -n 's/^cmake version //p' || true)
+  is_at_least 4.4 "$found" || problems+="  CMake 4.4 or later; this system has ${found:-none}"$'\n'
+  [ -n "$problems" ] || return 0
+  cat >&2 <<TEXT
+Troupe needs these tools, which are missing or too old:
+${problems}These commands install them from conda-forge, with micromamba (https://mamba.readthedocs.io):
+
+  packaging/install-toolchain ~/troupe-toolchain
+  export PATH=~/troupe-toolchain/bin:\$PATH
+TEXT
+  exit 2
+}
+
+# Exits if the distribution's libraries are too old. It needs apt's lists of packages.
+require_libraries() {
+  local minimum found problems=
+  for minimum in libcurl4-openssl-dev=7.88 libssl-dev=3.0; do
+    found=$(offered_version "${minimum%=*}")
+    is_at_least "${minimum#*=}" "$found" || problems+="  ${minimum/=/ } or later; this system has ${found:-none}"$'\n'
   done
   [ -n "$problems" ] || return 0
   printf 'This system cannot build Troupe, which needs:\n%s' "$problems" >&2
   echo "Build on Debian 12 or 13, also in a container. The result of './dev package archive' then runs here (docs/install.md)." >&2
   exit 2
 }
+
+# The value of clang's --gcc-install-dir. Without it, clang takes Debian's older standard library.
+gcc_install_dir() { dirname "$(realpath "$(g++ -print-libgcc-file-name)")"; }
 
 install_packages() {
   command -v dpkg-query > /dev/null || {
@@ -86,8 +96,14 @@ install_packages() {
   echo "Installing: ${missing[*]}"
   local apt=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -q)
   when_apt_is_free "${apt[@]}" update
-  [[ " $* " != *" cmake "* ]] || require_versions installed_version offered_version
+  [[ " ${missing[*]} " != *" libcaf-dev "* ]] || require_libraries  # The first build on this system.
   when_apt_is_free "${apt[@]}" install -y --no-install-recommends "${missing[@]}"
+}
+
+# install_build_packages [PACKAGE...]: what every build needs, and these packages.
+install_build_packages() {
+  require_compiler
+  install_packages "${build_packages[@]}" "$@"
 }
 
 # install_from_conda DIRECTORY PROGRAM PACKAGE...: fails unless build/DIRECTORY/bin/PROGRAM is there afterwards.
@@ -103,7 +119,7 @@ install_from_conda() {
 configure() {
   local chosen=build/$1/chosen-compiler
   [ "build/$1/build.ninja" -nt CMakePresets.json ] && [ "$(cat "$chosen" 2> /dev/null)" = "${CXX-}" ] && return
-  require_versions installed_version
+  require_compiler
   cmake --fresh --preset "$1"
   echo "${CXX-}" > "$chosen"
 }
@@ -122,7 +138,7 @@ available_memory() {
 # Ninja starts up to two compilers more than there are cores, which exhausts the memory of a virtual machine such as Docker Desktop's.
 limit_compilers_to_memory() {
   [ -z "${CMAKE_BUILD_PARALLEL_LEVEL:-}" ] || return 0
-  local memory jobs compiler_kib=1500000
+  local memory jobs compiler_kib=2500000
   memory=$(available_memory)
   jobs=$((memory < compiler_kib ? 1 : memory / compiler_kib))
   [ "$jobs" -lt $((cores + 2)) ] || return 0

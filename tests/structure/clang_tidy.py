@@ -1,13 +1,15 @@
 #!/usr/bin/python3 -B
 """Runs clang-tidy with the compile commands of a build; ./dev tidy calls it. Exit code 1 if there is a finding.
 
-Most of the time goes into the headers of CAF, Cap'n Proto and the standard library, so sources are checked in the batches in which
-they are compiled. A batch without findings is remembered by the content of all that it includes, outside the clone."""
+Most of the time goes into the headers of CAF, Cap'n Proto and the standard library, so the sources of a directory are checked as one
+batch, which is also how `./dev check` compiles them. A batch without findings is remembered by the content of all that it includes,
+outside the clone."""
 import argparse
 import concurrent.futures
 import dataclasses
 import functools
 import hashlib
+import itertools
 import json
 import os
 import pathlib
@@ -18,6 +20,7 @@ import sys
 
 from baseline import OWN_INCLUDE, ROOT, new_files, output_of
 
+CLANG_TIDY = "clang-tidy-22"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "troupe" / "clang-tidy"
 # Only the copy with planted bugs and the projects outside the tree compile these.
 WITHOUT_COMMANDS = ("tests/bugs/", "tests/package/")
@@ -26,7 +29,7 @@ NOISE = re.compile(r"warnings? generated|^Suppressed|^Use -header-filter")
 
 @dataclasses.dataclass
 class Batch:
-    file: pathlib.Path  # a source, or the file of a unity build that includes several
+    file: pathlib.Path  # includes the sources, and is written when they are checked
     flags: list
     sources: list  # these and `inputs` are relative to the root
     inputs: set  # the sources and all of our headers that they include
@@ -73,9 +76,7 @@ def flags_of(command):
             next(arguments)
         elif argument in ("-isystem", "-include"):
             flags += [argument, next(arguments)]
-        elif argument == "-std=c++23":
-            flags.append("-std=c++2b")  # Clang 14 knows only this name.
-        elif argument.startswith("-") and argument != "-c":
+        elif argument.startswith("-") and argument != "-c" and not argument.startswith("--param"):
             flags.append(argument)
     return flags
 
@@ -86,8 +87,10 @@ def batches_of(build):
         paths = map(pathlib.Path, OWN_INCLUDE.findall(file.read_text())) if file.parent.name == "Unity" else [file]
         sources = [str(path.relative_to(ROOT)) for path in paths
                    if path.suffix == ".cpp" and path.is_relative_to(ROOT) and not path.is_relative_to(build)]
-        if sources:
-            yield Batch(file, flags_of(command), sources, inputs_of(sources))
+        for directory, group in itertools.groupby(sorted(sources, key=os.path.dirname), os.path.dirname):
+            group = list(group)
+            name = hashlib.sha256(f"{command['output'].removeprefix(str(build))} {directory}".encode()).hexdigest()[:16]
+            yield Batch(build / "tidy" / f"{name}.cpp", flags_of(command), group, inputs_of(group))
 
 
 def choose(batches, wanted):
@@ -101,20 +104,23 @@ def choose(batches, wanted):
     return chosen, left
 
 
-def check(batch, wanted, build, version):
+def check(batch, wanted, build, version, gcc_install_dir):
     """The findings in the wanted files, as text; None if the batch is known to be clean."""
     configuration = "tests/.clang-tidy" if batch.sources[0].startswith("tests/") else ".clang-tidy"
     reported = sorted(batch.inputs & wanted)
-    command = ["clang-tidy", "--quiet", f"--config-file={configuration}", "--warnings-as-errors=*",
+    command = [CLANG_TIDY, "--quiet", f"--config-file={configuration}", "--warnings-as-errors=*",
                "--checks=-bugprone-suspicious-include",  # a batch includes sources
                "--line-filter=" + json.dumps([{"name": "/" + name} for name in reported]),
-               str(batch.file), "--", *batch.flags, "-Wno-unknown-warning-option"]
+               str(batch.file), "--", *batch.flags, f"--gcc-install-dir={gcc_install_dir}", "-Wno-unknown-warning-option",
+               "-Wno-cpp"]  # doctest includes <ciso646>
     key = hashlib.sha256((version + " ".join(command).replace(str(build), "").replace(str(ROOT), "")).encode())
     for name in [".clang-tidy", configuration, *sorted(batch.inputs)]:
         key.update(name.encode() + b"\0" + (ROOT / name).read_bytes())
     mark = CACHE / key.hexdigest()
     if mark.exists():
         return None
+    batch.file.parent.mkdir(exist_ok=True)
+    batch.file.write_text("".join(f'#include "{ROOT / name}"\n' for name in batch.sources))
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if done.returncode == 0:
         mark.touch()
@@ -127,6 +133,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--changed", action="store_true", help="only files that are new or changed since the baseline")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/release", help="the build directory")
+    parser.add_argument("--gcc-install-dir", required=True, help="where clang finds the standard library of GCC")
     parser.add_argument("folder", nargs="*", help="only files in these folders")
     options = parser.parse_args()
     build = options.build.resolve()
@@ -138,11 +145,11 @@ def main():
         print(f"{name}: not checked, because no target of {build} compiles it")
 
     CACHE.mkdir(parents=True, exist_ok=True)
-    version = output_of("clang-tidy", "--version").strip().splitlines()[0]  # the other lines name the CPU
+    version = output_of(CLANG_TIDY, "--version").strip().splitlines()[0]  # the other lines name the CPU
     batches.sort(key=lambda batch: -len(batch.inputs))  # the slow ones first
     results = []
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for findings in pool.map(lambda batch: check(batch, wanted, build, version), batches):
+        for findings in pool.map(lambda batch: check(batch, wanted, build, version, options.gcc_install_dir), batches):
             print(findings or "", end="", flush=True)
             results.append(findings)
     print(f"{len(wanted) - len(left)} files in {len(batches)} batches: {results.count(None)} batches known to be clean, "

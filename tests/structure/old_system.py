@@ -14,17 +14,14 @@ id() { echo 0; }
 dpkg-query() { return 1; }
 apt-get() { return 1; }
 when_apt_is_free() { echo "$*"; }
-cmake() { return 127; }
-pkg-config() { return 127; }
+require_compiler() { :; }
 apt-cache() {
   case $2 in
-    cmake) echo "  Candidate: 3.22.1-1ubuntu1" ;;
-    g++) echo "  Candidate: 4:11.2.0-1ubuntu1" ;;
     libcurl*) echo "  Candidate: 7.81.0-1ubuntu1.20" ;;
     libssl*) echo "  Candidate: 3.0.2-0ubuntu1" ;;
   esac
 }
-CXX=false install_packages "${build_packages[@]}"
+install_build_packages
 """
 
 
@@ -45,10 +42,28 @@ class OldSystem(unittest.TestCase):
     def test_each_outdated_package_is_named(self):
         done = subprocess.run(["bash", "-c", UBUNTU_22], cwd=ROOT, capture_output=True, text=True)
         self.assertEqual(done.returncode, 2, done.stderr)
-        self.assertEqual(done.stderr.splitlines()[1:-1], ["  cmake 3.25 or later; this system has 3.22.1",
-                                                          "  g++ 12 or later; this system has 11.2.0",
-                                                          "  libcurl4-openssl-dev 7.88 or later; this system has 7.81.0"])
+        self.assertEqual(done.stderr.splitlines()[1:-1], ["  libcurl4-openssl-dev 7.88 or later; this system has 7.81.0"])
         self.assertNotIn("install -y", done.stdout)
+
+    def test_old_tools_are_named_before_anything_is_installed(self):
+        script = """set -eu; . .ci/steps.sh; unset CXX
+            g++() { echo 12; }
+            cmake() { echo "cmake version 3.25.1"; }
+            install_packages() { echo installed; }
+            install_build_packages"""
+        done = subprocess.run(["bash", "-c", script], cwd=ROOT, capture_output=True, text=True)
+        self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)
+        self.assertEqual(done.stderr.splitlines()[1:3], ["  GCC 16 or later as g++; this system has 12",
+                                                         "  CMake 4.4 or later; this system has 3.25.1"])
+        self.assertIn("packaging/install-toolchain", done.stderr)
+
+    def test_cmake_refuses_an_old_standard_library(self):
+        with tempfile.TemporaryDirectory() as name:
+            pathlib.Path(name, "version").write_text("#define _GLIBCXX_RELEASE 12\n")
+            done = subprocess.run(["cmake", "-S", ROOT, "-B", f"{name}/build", "-G", "Ninja", f"-DCMAKE_CXX_FLAGS=-I{name}"],
+                                  capture_output=True, text=True)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(" ".join(done.stderr.split()), "Troupe needs GCC 16 or later.*packaging/install-toolchain")
 
     def test_the_help_works_on_a_mac(self):
         done = dev_on("Darwin", "help")
@@ -56,14 +71,14 @@ class OldSystem(unittest.TestCase):
         self.assertIn("./dev run", done.stdout)
 
     def test_a_system_that_cannot_build_gets_the_command_for_containers(self):
-        for system, reason in ("Darwin", "needs Linux"), ("Linux", "cmake 3.25 or later"):
+        for system, reason in ("Darwin", "needs Linux"), ("Linux", "CMake 4.4 or later"):
             done = dev_on(system, "run")
             self.assertEqual(done.returncode, 2, done.stderr)
             self.assertIn(reason, done.stderr)
             self.assertEqual(done.stderr.count(COMPOSE), 1)
 
     def test_little_memory_limits_the_compilers_unless_the_user_has_chosen(self):
-        for gib, chosen, jobs in (1, "", "1"), (8, "", "5"), (64, "", ""), (1, "9", "9"):
+        for gib, chosen, jobs in (1, "", "1"), (8, "", "3"), (64, "", ""), (1, "9", "9"):
             script = f"""set -eu; . .ci/steps.sh; cores=16; export CMAKE_BUILD_PARALLEL_LEVEL={chosen}
                 available_memory() {{ echo {gib << 20}; }}
                 configure() {{ :; }}
