@@ -24,7 +24,7 @@ bool good_name(std::string_view name) {
 
 bool may_be_same(std::uint64_t one, std::uint64_t other) { return one == 0 || other == 0 || one == other; }
 
-bool fits(const registered& type, request_form form) {
+bool takes_form(const registered& type, request_form form) {
   return may_be_same(type.schema, form.schema) && may_be_same(type.reply_schema, form.reply_schema);
 }
 
@@ -36,7 +36,7 @@ const registered* choose_version(const std::map<std::uint16_t, registered*>& ver
   const registered* found = nullptr;
   std::size_t candidates = 0;
   for (const auto& [number, type] : versions) {
-    if (!fits(*type, form) || (form.schema != 0 && type->schema != wanted)) continue;
+    if (!takes_form(*type, form) || (form.schema != 0 && type->schema != wanted)) continue;
     if (type->is_default) return type;
     found = type;
     ++candidates;
@@ -74,7 +74,7 @@ const registered* registry::find(std::string_view name, std::uint16_t version, r
   auto& versions = it->second;
   if (version == 0) return choose_version(versions, form);
   auto at = versions.find(version);
-  return at == versions.end() || !fits(*at->second, form) ? nullptr : at->second;
+  return at == versions.end() || !takes_form(*at->second, form) ? nullptr : at->second;
 }
 
 std::string registry::missing(std::string_view name, std::uint16_t version, request_form form) const {
@@ -86,7 +86,7 @@ std::string registry::missing(std::string_view name, std::uint16_t version, requ
   for (const auto& [number, type] : it->second) {
     const bool names_structs = form.schema != 0 && !type->signature.empty();
     append_item(versions, ", ", std::to_string(number) + (names_structs ? " (" + type->signature + ")" : ""));
-    any_fits |= fits(*type, form);
+    any_fits |= takes_form(*type, form);
   }
   if (version != 0 && !it->second.contains(version))
     return out + " of version " + std::to_string(version) + ", but of version " + versions;

@@ -18,11 +18,11 @@ using namespace troupe;
 namespace {
 
 /// A server that opens one session and then passes each request to a handler, until the connection ends.
-class scripted_server {
+class scripted_zookeeper {
  public:
-  using handler = std::function<void(scripted_server&, std::int32_t xid, zk::op)>;
+  using handler = std::function<void(scripted_zookeeper&, std::int32_t xid, zk::op)>;
 
-  explicit scripted_server(handler on_request) : on_request_(std::move(on_request)) {
+  explicit scripted_zookeeper(handler on_request) : on_request_(std::move(on_request)) {
     std::array<int, 2> ends{};
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0);
     socket_ = unique_fd(ends[0]);
@@ -103,7 +103,7 @@ zkclient::client_options options_with_timeout(int seconds) {
 
 TEST_CASE("a request that the server processes only after the next one gets its reply") {
   std::int32_t held_xid = 0;
-  scripted_server server([&](scripted_server& self, std::int32_t xid, zk::op op) {
+  scripted_zookeeper server([&](scripted_zookeeper& self, std::int32_t xid, zk::op op) {
     if (op != zk::op::ping) {
       held_xid = xid;
       return;
@@ -118,7 +118,7 @@ TEST_CASE("a request that the server processes only after the next one gets its 
 
 TEST_CASE("a server that answers the ping may delay its reply beyond the timeout") {
   std::int32_t held_xid = 0;
-  scripted_server server([&](scripted_server& self, std::int32_t xid, zk::op op) {
+  scripted_zookeeper server([&](scripted_zookeeper& self, std::int32_t xid, zk::op op) {
     if (op != zk::op::ping) {
       held_xid = xid;
       return;
@@ -133,7 +133,7 @@ TEST_CASE("a server that answers the ping may delay its reply beyond the timeout
 
 TEST_CASE("replies to pings do not keep a request from timing out") {
   int pings = 0;
-  scripted_server server([&](scripted_server& self, std::int32_t xid, zk::op op) {
+  scripted_zookeeper server([&](scripted_zookeeper& self, std::int32_t xid, zk::op op) {
     if (op != zk::op::ping) return;
     self.reply(xid);
     if (++pings == 3) self.close();  // A client that would wait for ever fails with another message.
@@ -145,7 +145,7 @@ TEST_CASE("replies to pings do not keep a request from timing out") {
 }
 
 TEST_CASE("a client does not ping before it has logged in") {
-  scripted_server server([](scripted_server&, std::int32_t, zk::op) {});
+  scripted_zookeeper server([](scripted_zookeeper&, std::int32_t, zk::op) {});
   auto options = options_with_timeout(2);
   options.sasl = {.user = "user", .password = "password"};
   CHECK_THROWS_AS(zkclient::client(server.take_client_end(), options), zkclient::connection_lost);

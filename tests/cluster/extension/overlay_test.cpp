@@ -17,7 +17,7 @@ namespace {
 
 using data = std::optional<std::string>;  ///< nothing: null
 
-struct model {
+struct overlay_model {
   std::map<std::string, data> nodes{{"/", ""}};
   static std::string parent(const std::string& path) {
     auto slash = path.rfind('/');
@@ -139,7 +139,7 @@ class run {
   commit::transaction_builder txn_;
   std::deque<shared_bytes> waiting_;
   zxid_t zxid_ = 0;
-  model model_;
+  overlay_model model_;
 };
 
 TEST_CASE("what is read through the overlay is what will be once everything that is pending is applied") {

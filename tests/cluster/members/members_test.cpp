@@ -18,7 +18,7 @@ zab::membership three() {
   return {parse_lines("server.1=a:2888:3888:participant;2181\nserver.2=b:2888:3888\nserver.3=c:2888:3888").members};
 }
 
-std::vector<node_id> ids(const std::vector<zab::member>& list) {
+std::vector<node_id> ids_of(const std::vector<zab::member>& list) {
   std::vector<node_id> out;
   for (auto& m : list) out.push_back(m.id);
   return out;
@@ -46,7 +46,7 @@ TEST_CASE("a list reads as it was written, in ZooKeeper's words") {
 TEST_CASE("lines as people type them are understood") {
   const auto list = parse_lines(" server.2 = b:1:2 ; 2181\r\n# a comment\n\n,server.1=a:1:2:PARTICIPANT,group.1=1:2");
   CHECK(list.error.empty());
-  CHECK(ids(list.members) == std::vector<node_id>{1, 2});
+  CHECK(ids_of(list.members) == std::vector<node_id>{1, 2});
   CHECK(list.members[0].group == 1);
   CHECK(to_lines(list.members).ends_with("\ngroup.1=1:2"));
 }
@@ -71,17 +71,17 @@ TEST_CASE("a line that is wrong is named") {
 TEST_CASE("members join, leave and change their roles and addresses") {
   auto next = changed(three(), {"server.4=d:2888:3888,server.2=x:1:1:observer", "3", ""});
   CHECK(next.error == zk::err::ok);
-  CHECK(ids(next.members) == std::vector<node_id>{1, 2, 4});
+  CHECK(ids_of(next.members) == std::vector<node_id>{1, 2, 4});
   CHECK(next.members[1].observer);
   CHECK(next.members[1].address.host == "x");
   next = changed(three(), {"", "", "server.7=a:1:1\nserver.8=b:1:1"});
-  CHECK(ids(next.members) == std::vector<node_id>{7, 8});
+  CHECK(ids_of(next.members) == std::vector<node_id>{7, 8});
 }
 
 TEST_CASE("a single voter may remain") {
   const auto next = changed(three(), {"", "1,2", ""});
   CHECK(next.error == zk::err::ok);
-  CHECK(ids(next.members) == std::vector<node_id>{3});
+  CHECK(ids_of(next.members) == std::vector<node_id>{3});
 }
 
 TEST_CASE("a joining line without a client address keeps that of the member, and a whole list removes it") {

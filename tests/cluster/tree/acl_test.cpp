@@ -7,10 +7,10 @@ using namespace troupe::tree;
 
 namespace {
 
-acl_ref list(zk::acl_list l) { return std::make_shared<const indexed_acl>(std::move(l)); }
+acl_ref indexed(zk::acl_list l) { return std::make_shared<const indexed_acl>(std::move(l)); }
 bool ip_match(const std::string& entry, const std::string& peer) {
   const credentials who{{"ip", peer}};
-  return allowed(list({{zk::perm::all, {"ip", entry}}}), zk::perm::read, who);
+  return allowed(indexed({{zk::perm::all, {"ip", entry}}}), zk::perm::read, who);
 }
 bool fixes(const std::string& scheme, const std::string& name) {
   return fix_acl({{zk::perm::all, {scheme, name}}}, {}).has_value();
@@ -22,12 +22,12 @@ const credentials bob{{"ip", "10.0.0.1"}, {"digest", "bob:hash"}};
 
 TEST_CASE("a znode without an ACL, or with an empty one, is open to all") {
   CHECK(allowed(nullptr, zk::perm::admin, {}));
-  CHECK(allowed(list({}), zk::perm::admin, {}));
+  CHECK(allowed(indexed({}), zk::perm::admin, {}));
 }
 
 TEST_CASE("an ACL entry grants its permissions to whom it names and to nobody else") {
   const auto l =
-      list({{zk::perm::read | zk::perm::write, {"digest", "bob:hash"}}, {zk::perm::read, {"world", "anyone"}}});
+      indexed({{zk::perm::read | zk::perm::write, {"digest", "bob:hash"}}, {zk::perm::read, {"world", "anyone"}}});
   CHECK(allowed(l, zk::perm::write, bob));
   CHECK_FALSE(allowed(l, zk::perm::create, bob));
   const credentials eve{{"ip", "10.0.0.1"}, {"digest", "bob:other"}};
@@ -38,7 +38,7 @@ TEST_CASE("an ACL entry grants its permissions to whom it names and to nobody el
 
 TEST_CASE("a caller with scheme super may do anything") {
   const credentials super{{"super", ""}};
-  CHECK(allowed(list({{zk::perm::read, {"digest", "bob:hash"}}}), zk::perm::admin, super));
+  CHECK(allowed(indexed({{zk::perm::read, {"digest", "bob:hash"}}}), zk::perm::admin, super));
 }
 
 TEST_CASE("an ip entry matches by prefix, in its own family") {
@@ -65,7 +65,7 @@ TEST_CASE("what an ACL allows is what any of its entries does, however many ther
     if (i % 2) entries.push_back({zk::perm::write, {"ip", "10." + net + ".7"}});
   }
   entries.push_back({zk::perm::create, {"ip", "10.128.0.0/9"}});
-  const auto l = list(std::move(entries));
+  const auto l = indexed(std::move(entries));
   // So often that a look at every entry would take minutes.
   for (int i = 0; i < 60'000; ++i) {
     const credentials who{{"ip", "10." + std::to_string(i / 250) + "." + std::to_string(i % 250) + ".7"}};
