@@ -1,11 +1,14 @@
-cmake_minimum_required(VERSION 3.25...4.4)
-project(troupe VERSION 0.12.0 LANGUAGES CXX)
-
-# The installed headers stay within C++20, because the programs and plug-ins of users are compiled with it.
-set(CMAKE_CXX_STANDARD 23)
-if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
-  set(CMAKE_CXX_STANDARD 20)  # In C++23, clang 14 miscompiles the `if consteval` of libstdc++.
+string(CONCAT how_to_get_tools "The script packaging/install-toolchain installs GCC 16 and CMake 4.4 into a directory of your choice. "
+                               "`docker compose up --build` builds Troupe in a container, and needs neither.")
+if(CMAKE_VERSION VERSION_LESS 4.4)
+  message(FATAL_ERROR "Troupe needs CMake 4.4 or later, but this is CMake ${CMAKE_VERSION}. ${how_to_get_tools}")
 endif()
+cmake_minimum_required(VERSION 4.4)
+project(troupe VERSION 0.12.0 LANGUAGES CXX)
+include(cmake/required_compiler.cmake)
+
+# The installed headers stay within C++20, because the programs and plug-ins of users may be compiled with it.
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Troupe has no modules, and the scan would turn off unity builds.
@@ -40,8 +43,7 @@ find_package(OpenSSL REQUIRED)
 find_package(Threads REQUIRED)
 
 add_library(troupe_warnings INTERFACE)
-# -Wrestrict: g++ 12 is wrong about "text" + std::to_string(n) (GCC bug 105651).
-target_compile_options(troupe_warnings INTERFACE -Wall -Wextra $<$<BOOL:${TROUPE_WERROR}>:-Werror> $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>)
+target_compile_options(troupe_warnings INTERFACE -Wall -Wextra $<$<BOOL:${TROUPE_WERROR}>:-Werror>)
 # Compiled together, as the presets do it, the sources of a target are one file to the compiler, but not the main one: it takes what
 # is in their unnamed namespaces for a header's.
 if(CMAKE_UNITY_BUILD)

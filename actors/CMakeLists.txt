@@ -11,10 +11,9 @@ target_link_libraries(troupe_plugin INTERFACE PkgConfig::capnp)
 # For the unit tests of plug-ins: a handler's way through the leader, without the rest of a node.
 set(leader_sources commit/call_context commit/name_windows commit/overlay commit/overlay_reading commit/prepare_operation
     commit/transaction_builder extension/executor extension/registry)
-list(TRANSFORM leader_sources REPLACE ".+" "${PROJECT_SOURCE_DIR}/cluster/\\0.cpp")
+list(TRANSFORM leader_sources REPLACE ".+" "cluster/\\0.cpp")
 troupe_add_folder(troupe_plugin_testing STATIC actors/testing PIC COLD)
-target_sources(troupe_plugin_testing PRIVATE ${leader_sources})
-set_source_files_properties(${leader_sources} PROPERTIES UNITY_GROUP leader)
+troupe_add_batch(troupe_plugin_testing ${leader_sources})
 target_link_libraries(troupe_plugin_testing PUBLIC troupe_plugin troupe_client_core PRIVATE troupe_tree)
 if(TARGET caf::core)  # It is an object file of its own, so only a test of a plug-in with actors needs CAF's library.
   target_sources(troupe_plugin_testing PRIVATE extension/node_actor_setup.cpp)
@@ -28,20 +27,9 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 troupe_compile_caf_folder()
 
-# The actors of a node. Their targets depend on each other, so programs link to their archive, troupe_actors.
-set(libraries troupe_io troupe_tls troupe_zkclient troupe_commit troupe_watch troupe_zab troupe_status troupe_persistence troupe_backup
-    troupe_mirror troupe_operations_migration spdlog::spdlog OpenSSL::SSL ${CMAKE_DL_LIBS})
-add_library(troupe_actors STATIC $<TARGET_OBJECTS:troupe_client_actor>)
-target_link_libraries(troupe_actors PUBLIC ${libraries} PRIVATE troupe_client_core)
-
-# These actors instantiate the same templates of CAF, so they are one batch.
-troupe_add_part(troupe_actors core actors INCLUDE "^actors/((common|memory|storage)/)?[^/]*$" ONE_BATCH LINK ${libraries})
-foreach(folder audit extension gateway peer)
-  troupe_add_part(troupe_actors ${folder} actors/${folder} LINK ${libraries})
-endforeach()
-foreach(folder admin backup mirror status)
-  troupe_add_part(troupe_actors ${folder} actors/${folder} COLD LINK ${libraries})
-endforeach()
+troupe_add_layer(actors HEADERS node COLD "^actors/(admin|backup|mirror|status)/" EXCLUDE "^actors/testing/"
+                 LINK troupe_tls troupe_migration troupe_client_core spdlog::spdlog ${CMAKE_DL_LIBS})
+target_sources(troupe_actors PRIVATE $<TARGET_OBJECTS:troupe_client_actor>)
 
 if(TROUPE_FUZZ)  # its decoder spends all its time in templates for JSON
   set_source_files_properties(extension/audit_file.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON

@@ -23,10 +23,6 @@ set(troupe_headers_client
     ${troupe_headers_pure} <caf/actor_system.hpp> <caf/actor_system_config.hpp> <caf/event_based_actor.hpp> <caf/send.hpp>)
 set(troupe_headers_node ${troupe_headers_client} <spdlog/spdlog.h>)
 
-# In a precompiled header the standard library is no system header any more, and g++ 12 is wrong about its strings and vectors.
-set(precompiled_headers_are_no_system_headers
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>)
-
 # A target that links to CAF without including it inherits the macro of caf.cmake. Precompiled headers without CAF would not fit it.
 set(without_macro_of_caf $<$<IN_LIST:_GLIBCXX_NO_ASSERTIONS,$<TARGET_PROPERTY:COMPILE_DEFINITIONS>>:-U_GLIBCXX_NO_ASSERTIONS>)
 
@@ -68,14 +64,20 @@ function(troupe_compile name)
   endif()
   target_link_libraries(${name} PRIVATE ${libraries})
   target_precompile_headers(${name} REUSE_FROM ${owner})
-  target_compile_options(${name} PRIVATE ${precompiled_headers_are_no_system_headers})
 endfunction()
 
-# troupe_add_folder(TARGET STATIC|OBJECT FOLDER [INCLUDE REGEX] [EXCLUDE REGEX] [ONE_BATCH] [arguments of troupe_compile]): a library of all sources in
-# and below the folder. In a unity build each directory is one batch, so a new file changes no batch of another directory. ONE_BATCH
-# is for subfolders that would each compile the same expensive templates.
+# By default, GCC first collects its garbage at 128 MiB, and spends a tenth of its time on that.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_UNITY_BUILD)
+  add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=1000000>)
+endif()
+
+# Each batch parses the same headers and instantiates the same templates again, so a whole build is quickest with few batches.
+option(TROUPE_SMALL_BATCHES "In a unity build, compile each directory by itself, so that an edit compiles less" OFF)
+
+# troupe_add_folder(TARGET STATIC|OBJECT FOLDER [INCLUDE REGEX] [EXCLUDE REGEX] [arguments of troupe_compile]): a library of all sources
+# in and below the folder. In a unity build it is one batch.
 function(troupe_add_folder name type folder)
-  cmake_parse_arguments(PARSE_ARGV 3 arg "ONE_BATCH" "INCLUDE;EXCLUDE" "")
+  cmake_parse_arguments(PARSE_ARGV 3 arg "" "INCLUDE;EXCLUDE" "")
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
   if(arg_INCLUDE)
     list(FILTER sources INCLUDE REGEX ${arg_INCLUDE})
@@ -84,29 +86,36 @@ function(troupe_add_folder name type folder)
     list(FILTER sources EXCLUDE REGEX ${arg_EXCLUDE})
   endif()
   add_library(${name} ${type})
-  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
-  foreach(source IN LISTS sources)
-    get_filename_component(directory ${source} DIRECTORY)
-    if(arg_ONE_BATCH)
-      set(directory ${folder})
-    endif()
-    string(MAKE_C_IDENTIFIER ${directory} batch)
-    target_sources(${name} PRIVATE ${PROJECT_SOURCE_DIR}/${source})
-    set_source_files_properties(${PROJECT_SOURCE_DIR}/${source} PROPERTIES UNITY_GROUP ${batch})
-  endforeach()
+  troupe_add_batch(${name} ${sources})
   troupe_compile(${name} ${arg_UNPARSED_ARGUMENTS})
 endfunction()
 
-# troupe_add_part(ARCHIVE NAME FOLDER [COLD] [arguments of troupe_add_folder] LINK LIBRARIES...): the target ARCHIVE_NAME, whose objects
-# become part of a node's archive.
-function(troupe_add_part archive name folder)
-  cmake_parse_arguments(PARSE_ARGV 3 arg "" "" "LINK")
-  troupe_add_folder(${archive}_${name} OBJECT ${folder} HEADERS node ${arg_UNPARSED_ARGUMENTS})
-  target_link_libraries(${archive}_${name} PRIVATE ${arg_LINK})
-  target_sources(${archive} PRIVATE $<TARGET_OBJECTS:${archive}_${name}>)
-  if(NOT COLD IN_LIST arg_UNPARSED_ARGUMENTS)
-    set_property(GLOBAL APPEND PROPERTY TROUPE_HOT_TARGETS ${archive}_${name})
-  endif()
+# troupe_add_batch(TARGET SOURCES...): the paths are relative to the root of the repository.
+function(troupe_add_batch name)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  foreach(source IN LISTS ARGN)
+    set(batch ${name})
+    if(TROUPE_SMALL_BATCHES)
+      get_filename_component(directory ${source} DIRECTORY)
+      string(MAKE_C_IDENTIFIER ${directory} batch)
+    endif()
+    target_sources(${name} PRIVATE ${PROJECT_SOURCE_DIR}/${source})
+    set_source_files_properties(${PROJECT_SOURCE_DIR}/${source} PROPERTIES UNITY_GROUP ${batch})
+  endforeach()
+endfunction()
+
+# troupe_add_layer(FOLDER HEADERS pure|node COLD REGEX [EXCLUDE REGEX] LINK LIBRARIES...): the archive troupe_FOLDER of a top folder.
+# The sources that match COLD are the target troupe_FOLDER_cold, and the others are troupe_FOLDER_hot.
+function(troupe_add_layer folder)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "HEADERS;COLD;EXCLUDE" "LINK")
+  set(name troupe_${folder})
+  string(JOIN | not_hot ${arg_COLD} ${arg_EXCLUDE})
+  troupe_add_folder(${name}_hot OBJECT ${folder} EXCLUDE ${not_hot} HEADERS ${arg_HEADERS})
+  troupe_add_folder(${name}_cold OBJECT ${folder} INCLUDE ${arg_COLD} HEADERS ${arg_HEADERS} COLD)
+  add_library(${name} STATIC $<TARGET_OBJECTS:${name}_hot> $<TARGET_OBJECTS:${name}_cold>)
+  foreach(target ${name} ${name}_hot ${name}_cold)
+    target_link_libraries(${target} PUBLIC ${arg_LINK})
+  endforeach()
 endfunction()
 
 # Applies to the targets that the current directory adds from here on. With sanitizers, clang takes twice the time to optimize CAF's

@@ -2,7 +2,7 @@
 #
 # In this tree headers name each other from its root: "schema/ids.hpp". A program may have such a file itself, so in the copies they
 # stand below troupe/.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS ${SOURCE}/cmake/installed_headers.txt headers REGEX "^[^#]")
 set(wanted)
 

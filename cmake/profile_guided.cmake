@@ -9,9 +9,7 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   message(FATAL_ERROR "TROUPE_PROFILE needs g++, but the compiler is ${CMAKE_CXX_COMPILER}. Unset CXX, or use the release preset.")
 endif()
 
-get_property(node_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
-list(FILTER node_targets INCLUDE REGEX "_(core|gateway|peer|log|lmdb|store|checkpoint)$")
-list(APPEND node_targets troupe_commit troupe_zab troupe_watch troupe_session troupe_members troupe_checksum)
+set(node_targets troupe_actors_hot troupe_cluster_hot troupe_persistence_hot troupe_checksum)
 # Programs link these archives with their own compiler, so they must hold machine code.
 set(installed_targets troupe_tree troupe_io troupe_sockets)
 

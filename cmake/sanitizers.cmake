@@ -6,18 +6,11 @@ if(TROUPE_SANITIZE)
   # CAF's headers call members through null pointers in unevaluated ways, which -fsanitize=null takes for errors.
   add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-sanitize=null -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${TROUPE_SANITIZE})
-  # Instrumented, g++ 12 loses track of what std::variant and std::regex initialize (GCC bug 105562); other builds keep it.
-  add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 
-set(troupe_ignore_lists)
 set(troupe_skip_library_headers)  # the option that keeps sanitizers out of the headers of CAF and nlohmann/json
 if(TROUPE_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   set(lists ${PROJECT_SOURCE_DIR}/tests/fuzz)
-  set(troupe_ignore_lists ${lists}/not_sanitized.txt ${lists}/not_traced.txt)
-  if(CMAKE_GENERATOR STREQUAL Ninja)  # it compiles in the top directory of the build; ccache needs a relative path
-    file(RELATIVE_PATH lists ${CMAKE_BINARY_DIR} ${lists})
-  endif()
   set(troupe_skip_library_headers -fsanitize-ignorelist=${lists}/not_sanitized.txt)
   if(TROUPE_FUZZ)
     add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fsanitize=fuzzer-no-link>

@@ -6,7 +6,7 @@ if(TROUPE_SANITIZE MATCHES address)
   set(cold COLD)  # `./dev asan` runs too few seeds to repay the time of optimizing.
 endif()
 troupe_add_folder(troupe_sim STATIC simulator EXCLUDE "^simulator/(disk|history|program)/" HEADERS node ${cold})
-target_link_libraries(troupe_sim PUBLIC troupe_server troupe_client_core troupe_operations_data troupe_operations_status troupe_sim_disk troupe_history)
+target_link_libraries(troupe_sim PUBLIC troupe_server troupe_operations troupe_sim_disk troupe_history)
 if(TROUPE_SANITIZE MATCHES undefined)
   # The simulator looks into mailboxes, and CAF's queue casts its sentinel to an element, which this check reports.
   target_compile_options(troupe_sim PRIVATE -fno-sanitize=vptr)

@@ -1,16 +1,20 @@
 # The executable `troupe`. In the release preset it is build/troupe, elsewhere <build directory>/troupe.
 pkg_check_modules(libcurl REQUIRED IMPORTED_TARGET GLOBAL libcurl)
-add_subdirectory(operations)
-add_subdirectory(shell)
-add_subdirectory(migration)
-add_subdirectory(deployment)
+pkg_check_modules(libedit REQUIRED IMPORTED_TARGET GLOBAL libedit)
+find_package(nlohmann_json REQUIRED GLOBAL)
+
+# The logic of the commands that work on a running ensemble. The simulator runs it too.
+troupe_add_folder(troupe_operations STATIC tools/operations HEADERS pure COLD)
+target_link_libraries(troupe_operations PUBLIC troupe_zkclient troupe_cluster)
+
+# The logic of the other commands is a library too, so that it is tested without the executable.
+troupe_add_folder(troupe_tools STATIC tools INCLUDE "^tools/(deployment|migration|shell)/" HEADERS node COLD)
+target_link_libraries(troupe_tools PUBLIC troupe_server troupe_operations nlohmann_json::nlohmann_json PRIVATE PkgConfig::libedit)
 
 # main.cpp is compiled with the commands, so that the templates of CLI11 are compiled once.
-troupe_add_folder(troupe_commands STATIC tools/commands ONE_BATCH HEADERS node COLD)
-target_sources(troupe_commands PRIVATE main.cpp)
-set_source_files_properties(main.cpp PROPERTIES UNITY_GROUP tools_commands)
-target_compile_definitions(troupe_commands PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(troupe_commands PUBLIC troupe_server troupe_operations_data troupe_operations_status troupe_cli troupe_deployment troupe_migration troupe_zookeeper CLI11::CLI11 PRIVATE PkgConfig::libcurl)
+troupe_add_folder(troupe_commands STATIC tools INCLUDE "^tools/(commands/|main[.]cpp)" HEADERS node COLD)
+target_link_libraries(troupe_commands PUBLIC troupe_tools CLI11::CLI11 PRIVATE PkgConfig::libcurl)
+set_property(TARGET troupe_tools troupe_commands APPEND PROPERTY COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}")
 
 set(TROUPE_EXECUTABLE_DIRECTORY ${CMAKE_BINARY_DIR} CACHE PATH "Where the executables troupe and troupe-simulate are put")
 # Writes spend a sixth less CPU with jemalloc than with the C library's allocator. Sanitizers bring their own allocator.
@@ -21,11 +25,10 @@ endif()
 # troupe_link_for_speed(NAME [HOT_TARGETS...])
 function(troupe_link_for_speed name)
   target_link_libraries(${name} PRIVATE $<TARGET_NAME_IF_EXISTS:PkgConfig::jemalloc>)
-  get_property(hot_targets GLOBAL PROPERTY TROUPE_HOT_TARGETS)
   # Of a template that several objects instantiate, the linker keeps the first copy. Hot code comes first, so that it does not call the
   # less optimized copies of cold code.
-  foreach(target troupe_commit troupe_tree troupe_zab troupe_watch troupe_session troupe_extension ${hot_targets} troupe_io
-          troupe_sockets troupe_zookeeper ${ARGN})
+  foreach(target troupe_cluster_hot troupe_tree troupe_tls troupe_persistence_hot troupe_actors_hot troupe_io troupe_sockets
+          troupe_migration_hot ${ARGN})
     target_sources(${name} PRIVATE $<TARGET_OBJECTS:${target}>)
   endforeach()
 endfunction()

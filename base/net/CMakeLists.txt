@@ -20,7 +20,6 @@ endif()
 
 troupe_add_folder(troupe_tls STATIC base/net/tls EXCLUDE ${socket_sources} HEADERS node)
 target_link_libraries(troupe_tls PUBLIC troupe_io OpenSSL::SSL)
-set_property(GLOBAL APPEND PROPERTY TROUPE_HOT_TARGETS troupe_tls)
 
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET GLOBAL krb5-gssapi krb5)
 pkg_check_modules(pcre2 REQUIRED IMPORTED_TARGET GLOBAL libpcre2-8)

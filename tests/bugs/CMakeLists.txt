@@ -1,5 +1,5 @@
 # Every plant still applies to the sources.
-add_test(NAME bugs/plants COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/plant.py check)
+add_test(NAME bugs/plants COMMAND ${troupe_python} ${CMAKE_CURRENT_SOURCE_DIR}/plant.py check)
 set_tests_properties(bugs/plants PROPERTIES LABELS structure TIMEOUT 60)
 
 find_package(CLI11 REQUIRED)

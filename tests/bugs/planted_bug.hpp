@@ -8,11 +8,6 @@
 #include <cstdlib>
 #include <string_view>
 
-// Where less is constant, g++ 12 loses track of what std::variant initializes (GCC bug 105562).
-#if defined(__GNUC__) && !defined(__clang__)
-#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
-#endif
-
 namespace troupe {
 
 enum class planted_bug {

@@ -25,13 +25,13 @@ if(TARGET troupe AND TARGET troupe_history AND TARGET troupe_persistence AND TAR
   set_tests_properties(chaos_rig PROPERTIES LABELS unit)
   add_dependencies(unit_tests test_chaos)
 
-  add_test(NAME chaos_ends COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test/rig_test.py)
+  add_test(NAME chaos_ends COMMAND ${troupe_python} ${CMAKE_CURRENT_SOURCE_DIR}/test/rig_test.py)
   set_tests_properties(chaos_ends PROPERTIES LABELS chaos TIMEOUT 120)
 
   # Each mix of mixes.py once; together they hold every nemesis. Sanitizers must be the first library of a process, where
   # the shim already is.
   if(NOT TROUPE_SANITIZE)
-    add_test(NAME chaos_shim COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test/shim_test.py
+    add_test(NAME chaos_shim COMMAND ${troupe_python} ${CMAKE_CURRENT_SOURCE_DIR}/test/shim_test.py
       $<TARGET_FILE:chaos_fault_shim>)
     set_tests_properties(chaos_shim PROPERTIES LABELS chaos TIMEOUT 120)
     set(seed 0)
@@ -39,7 +39,7 @@ if(TARGET troupe AND TARGET troupe_history AND TARGET troupe_persistence AND TAR
         snapshots)  # in the order of mixes.py: run --each-mix --runs 12 --seed 1 is the same
       math(EXPR seed "${seed} + 1")
       add_test(NAME chaos/${mix}
-        COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/run --runs 1 --seconds 15 --seed ${seed} --nemesis ${mix})
+        COMMAND ${troupe_python} ${CMAKE_CURRENT_SOURCE_DIR}/run --runs 1 --seconds 15 --seed ${seed} --nemesis ${mix})
       set_tests_properties(chaos/${mix} PROPERTIES LABELS chaos TIMEOUT 900 COST 30
         ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;CHAOS_BUILD=${CMAKE_BINARY_DIR}")
       troupe_test_needs(chaos/${mix} ${programs})

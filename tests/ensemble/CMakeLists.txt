@@ -47,7 +47,7 @@ if(TARGET troupe)
       target_link_libraries(ensemble_${program} PRIVATE doctest_main ${ZOOKEEPER_MT} Threads::Threads troupe_warnings)
       add_dependencies(ensemble_tests ensemble_${program})
       add_test(NAME ensemble/${program}
-        COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${runner_${program}} $<TARGET_FILE:ensemble_${program}>)
+        COMMAND ${troupe_python} ${CMAKE_CURRENT_SOURCE_DIR}/${runner_${program}} $<TARGET_FILE:ensemble_${program}>)
       set_tests_properties(ensemble/${program} PROPERTIES LABELS ensemble TIMEOUT 120
         ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")
     endforeach()
@@ -67,7 +67,7 @@ if(TARGET troupe)
     troupe_doctest(ensemble_${program} test_headers_caf SOURCES ${program}.cpp LINK troupe_recipes)
     add_dependencies(ensemble_tests ensemble_${program})
     add_test(NAME ensemble/${program}
-      COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/with_ensemble.py ${settings_${program}}
+      COMMAND ${troupe_python} ${CMAKE_CURRENT_SOURCE_DIR}/with_ensemble.py ${settings_${program}}
               $<TARGET_FILE:ensemble_${program}>)
     set_tests_properties(ensemble/${program} PROPERTIES LABELS ensemble TIMEOUT 180
       ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>")

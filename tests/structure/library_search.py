@@ -22,7 +22,7 @@ class LibrarySearch(unittest.TestCase):
         return done.stdout
 
     def configure(self, script, *options):
-        self.write("CMakeLists.txt", f"cmake_minimum_required(VERSION 3.25)\nproject(search NONE)\n{script}\n")
+        self.write("CMakeLists.txt", f"cmake_minimum_required(VERSION 4.4)\nproject(search NONE)\n{script}\n")
         return self.cmake("-GNinja", "-Bbuild", *options)
 
     def link_libraries_except_diff(self):
@@ -52,7 +52,7 @@ class LibrarySearch(unittest.TestCase):
         self.assertRegex(source, r"/console/lib/base\.js.*export default class Diff")
 
     def test_only_lmdb_0_9_is_accepted(self):
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(search NONE)\nfind_package(PkgConfig REQUIRED)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(search NONE)\nfind_package(PkgConfig REQUIRED)\n"
                    f'include("{ROOT}/cmake/lmdb.cmake")\n')
         # Both runs use one build directory, as a user does who follows the advice.
         for version, is_accepted in ("1.0.1", False), ("0.9.33", True):
