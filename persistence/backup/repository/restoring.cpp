@@ -78,8 +78,10 @@ class restoration {
   }
   void read_log(container_reader& parts, const manifest& base, const log_piece& file) {
     last_listed_ = file.last;
-    junction_.reset();
-    if (!done_) junction_.emplace(*to_, file);
+    if (done_)
+      junction_.reset();
+    else
+      junction_.emplace(*to_, file);
     for (auto next = parts.next(); next; next = parts.next()) add_records(next->second);
     require_log_of(base, parts.label());
     if (junction_) junction_->finish(parts.label());
