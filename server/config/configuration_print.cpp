@@ -13,7 +13,7 @@ namespace troupe {
 namespace {
 
 /// CAF keeps "no bound" as the largest size_t, which a file cannot say; and a passphrase is nobody's business.
-bool printable(const std::string& key, const caf::config_value& value) {
+bool may_be_printed(const std::string& key, const caf::config_value& value) {
   const auto* n = caf::get_if<std::int64_t>(&value);
   return (n == nullptr || *n >= 0) && key != "passphrase";
 }
@@ -61,7 +61,7 @@ void print_configuration(std::ostream& out, const node_config& config, const nod
     if (group == nullptr || name == "troupe" || name == "global") continue;
     out << "\n[" << name << "]\n";
     for (const auto& [key, one] : *group) {
-      if (printable(key, one)) {
+      if (may_be_printed(key, one)) {
         out << key << " = " << value_text(one) << "\n";
       } else {
         out << "; " << key << (key == "passphrase" ? " is not shown\n" : " is unlimited\n");
