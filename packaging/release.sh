@@ -41,20 +41,19 @@ require_python() {
   local needed found
   needed=$(cat .python-version)
   found=$(python3 -c 'import sys; print(*sys.version_info[:2], sep=".")' 2> /dev/null) || true
-  printf '%s\n' "$needed" "$found" | sort --version-sort --check=quiet && return
+  is_at_least "$needed" "$found" && return
   echo "./dev $command needs Python $needed as python3, but PATH has ${found:-none}. packaging/install-toolchain DIRECTORY installs it." >&2
   exit 2
 }
 
 # install_for_parts PACKAGE...
 install_for_parts() {
-  install_build_packages
   require_python
   local needed=(binutils "$@")
   ! has_part deb || needed+=(dpkg-dev file)
   ! has_part rpm || needed+=(rpm)
   ! has_part image || needed+=(buildah "${image_packages[@]}")
-  install_packages "${needed[@]}"
+  install_build_packages "${needed[@]}"
   ! has_part chart || require_from_conda helm helm kubernetes-helm
 }
 
