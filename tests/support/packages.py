@@ -11,6 +11,8 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2] / "build/applications"
 SOURCES = pathlib.Path(__file__).resolve().parents[1] / "applications/programs"
 BUILD_CLASSPATH = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"
+# The API is named too, because a library may bring version 1, which finds no logger of version 2.
+SLF4J = ("org.slf4j:slf4j-api:2.0.20", "org.slf4j:slf4j-simple:2.0.20")
 # Some applications run on Debian's JDK, which is older than the compiler in PATH.
 JAVAC = ("javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "--release=17")
 # Many POMs name further repositories, which Maven would ask for whatever Maven Central lacks.
@@ -66,8 +68,8 @@ def maven(*coordinates, without=(), boms=()):
 
 def zookeeper(version, *more):
     """The class path of ZooKeeper's server and client, and of further libraries."""
-    return maven(f"org.apache.zookeeper:zookeeper:{version}", "io.dropwizard.metrics:metrics-core:4.1.12.1",
-                 "org.xerial.snappy:snappy-java:1.1.10.5", "commons-cli:commons-cli:1.5.0", "org.slf4j:slf4j-simple:2.0.13", *more,
+    return maven(f"org.apache.zookeeper:zookeeper:{version}", "io.dropwizard.metrics:metrics-core:4.2.40",
+                 "org.xerial.snappy:snappy-java:1.1.10.13", "commons-cli:commons-cli:1.11.0", *SLF4J, *more,
                  without=("ch.qos.logback:*",))
 
 

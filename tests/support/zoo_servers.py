@@ -20,9 +20,9 @@ import harness
 import packages
 
 ZOOKEEPER_VERSION = os.environ.get("ZOOKEEPER_VERSION", "3.10.0")
-# ZooKeeper's POM leaves out what TLS and the admin server need. These are the versions that it names.
-OPTIONAL_LIBRARIES = ("io.netty:netty-handler:4.1.138.Final", "io.netty:netty-transport-native-epoll:4.1.138.Final",
-                      "org.eclipse.jetty.ee10:jetty-ee10-servlet:12.1.12", "com.fasterxml.jackson.core:jackson-databind:2.22.3")
+# ZooKeeper's POM leaves out what TLS and the admin server need.
+OPTIONAL_LIBRARIES = ("io.netty:netty-handler:4.2.22.Final", "io.netty:netty-transport-native-epoll:4.2.22.Final",
+                      "org.eclipse.jetty.ee10:jetty-ee10-servlet:12.1.16", "com.fasterxml.jackson.core:jackson-databind:2.23.1")
 # Debian's release.
 JARS = [f"/usr/share/java/{name}.jar"
         for name in ("slf4j-simple", "zookeeper", "netty-codec", "netty-resolver", "netty-transport-native-unix-common")]
