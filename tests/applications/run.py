@@ -30,6 +30,7 @@ import sabotage  # noqa: E402
 import secure  # noqa: E402
 import servers  # noqa: E402
 import suites  # noqa: E402
+import zoo_servers  # noqa: E402
 from application import DEADLINE_S, Application  # noqa: E402
 from results import CONTROL, FAILED, MIGRATION, SESSION_LOST, SURVIVED, TROUPE, WORK_LOST, Attempt, Run  # noqa: E402
 from sessions import Sessions  # noqa: E402
@@ -128,7 +129,7 @@ def perform(run: Run, logs: pathlib.Path, options: argparse.Namespace) -> Attemp
     with INSTALLING:
         application.install()
         if run.server != TROUPE:
-            servers.zookeeper_classpath()
+            zoo_servers.zookeeper_classpath()
     # Each run has a process of its own, because it cannot leave its namespaces.
     with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
         attempt = process.submit(run_scenario, application, run.name, run.server, options, logs).result()

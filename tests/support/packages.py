@@ -13,8 +13,7 @@ SOURCES = pathlib.Path(__file__).resolve().parents[1] / "applications/programs"
 BUILD_CLASSPATH = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"
 # The API is named too, because a library may bring version 1, which finds no logger of version 2.
 SLF4J = ("org.slf4j:slf4j-api:2.0.20", "org.slf4j:slf4j-simple:2.0.20")
-# Some applications run on Debian's JDK, which is older than the compiler in PATH.
-JAVAC = ("javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "--release=17")
+JAVAC = ("javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "--release=25")
 # Many POMs name further repositories, which Maven would ask for whatever Maven Central lacks.
 ONLY_CENTRAL = """<settings><mirrors><mirror>
 <id>only-central</id><mirrorOf>*,!central</mirrorOf><url>file:///nonexistent</url><blocked>true</blocked>

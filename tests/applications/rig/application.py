@@ -26,8 +26,6 @@ SESSION_TIMEOUT_MS = 20_000
 DEADLINE_S = int(os.environ.get("APPS_DEADLINE_S", 240))
 # Servers usually have their own machines, so an application that starts must not take the CPU from them.
 NICE = ["nice", "-n", "3"]
-# For the releases that do not support Java 25, which is expected in PATH.
-DEBIAN_JAVA = "/usr/lib/jvm/default-java/bin/java"
 JAVA_FLAGS = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true",
               "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-Dorg.slf4j.simpleLogger.showDateTime=true",
               "-Dlog4j2.level=INFO", "-XX:MetaspaceSize=256m", "-XX:+UseTransparentHugePages",
@@ -112,7 +110,6 @@ class Application:
     """The scenario has a network of its own, so it can use fixed ports below 11000."""
 
     version = ""
-    supports_java_25 = False  # by the documentation of that version
     left_out = ()  # events that do not apply
     uses_tls = False  # The scenario itself adds a TLS port to the servers.
     why_not_secure = ""  # the reason why `--secure` leaves the scenario out
@@ -185,7 +182,7 @@ class Application:
         return path
 
     def java(self, *arguments, heap_mib=256):
-        return ["java" if self.supports_java_25 else DEBIAN_JAVA, *JAVA_FLAGS, f"-Xmx{heap_mib}m", f"-Djava.io.tmpdir={self.directory}/",
+        return ["java", *JAVA_FLAGS, f"-Xmx{heap_mib}m", f"-Djava.io.tmpdir={self.directory}/",
                 f"-Duser.home={self.directory}", *secure.java_flags(), *arguments]
 
     def spawn(self, name, command, environment=None, **options):

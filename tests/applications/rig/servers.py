@@ -1,7 +1,6 @@
 """The harness's ensembles, with disks that can be filled and with a count of what their processes use."""
 
 import contextlib
-import functools
 import os
 import pathlib
 import re
@@ -13,24 +12,17 @@ from typing import Any
 from kazoo.client import KazooClient
 
 import harness
-import packages
 import secure
 import zoo_servers
 
-ZOOKEEPER_VERSION = "3.9.5"
 ZOO_CFG = "initLimit=20\npreAllocSize=1024\nmaxSessionTimeout=120000\nreconfigEnabled=true\nextendedTypesEnabled=true\n"
 MEMORY_MIB = 256
 DISK_BYTES = 2 << 30
 
 
-@functools.cache
-def zookeeper_classpath():
-    return packages.zookeeper(ZOOKEEPER_VERSION)
-
-
 def zookeeper_command(zoo_cfg, flags=()):
     return [*zoo_servers.JAVA, f"-Xmx{MEMORY_MIB}m", "-Dorg.slf4j.simpleLogger.showDateTime=true", *flags,
-            "-cp", zookeeper_classpath(), "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(zoo_cfg)]
+            "-cp", zoo_servers.zookeeper_classpath(), "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(zoo_cfg)]
 
 
 @contextlib.contextmanager

@@ -18,11 +18,13 @@ import zipfile
 import harness
 import packages
 import servers
-from application import DEBIAN_JAVA, JAVA_FLAGS, LOG4J
+import zoo_servers
+from application import JAVA_FLAGS, LOG4J
 from results import FAILED, SURVIVED, Attempt
 
-JUNIT = ("org.junit.jupiter:junit-jupiter:5.14.2", "org.junit.platform:junit-platform-launcher:1.14.2")
-JAVA = (DEBIAN_JAVA, *JAVA_FLAGS)  # Both suites are written for Mockito 4, which does not support Java 25.
+JUNIT = ("org.junit.jupiter:junit-jupiter:6.1.3", "org.junit.platform:junit-platform-launcher:6.1.3")
+MOCKITO = "org.mockito:mockito-core:5.25.0"
+JAVA = ("java", *JAVA_FLAGS)
 SHIM = ("shim/RunTests.java", "shim/ExternalServer.java")
 CURATOR_VERSION = "5.9.0"
 CURATOR_CLASSES_WITHOUT_TESTS = (".TestEventOrdering", ".TestInterProcessMutexBase", ".TestCleanState", ".TestQueueItem")
@@ -43,9 +45,9 @@ test.WatcherTest""".split()
 
 def _curator():
     jars = (f"org.apache.curator:curator-{name}:{CURATOR_VERSION}{kind}" for name in ("client", "framework", "recipes") for kind in ("", ":tests"))
-    libraries = packages.maven(*JUNIT, *jars, f"org.apache.curator:curator-test:{CURATOR_VERSION}", "org.assertj:assertj-core:3.23.1",
-                               "org.awaitility:awaitility:4.1.1", "org.apache.commons:commons-math:2.2", "org.mockito:mockito-core:4.9.0",
-                               "com.fasterxml.jackson.dataformat:jackson-dataformat-yaml:2.18.1", "org.slf4j:slf4j-reload4j:1.7.36")
+    libraries = packages.maven(*JUNIT, *jars, f"org.apache.curator:curator-test:{CURATOR_VERSION}", "org.assertj:assertj-core:3.27.7",
+                               "org.awaitility:awaitility:4.4.1", "org.apache.commons:commons-math:2.2", MOCKITO,
+                               "com.fasterxml.jackson.dataformat:jackson-dataformat-yaml:2.23.1", "org.slf4j:slf4j-reload4j:2.0.20")
     files = (file for jar in libraries.split(":") if jar.endswith("-tests.jar") for file in zipfile.ZipFile(jar).namelist())
     classes = [file.removesuffix(".class").replace("/", ".") for file in files if re.search(r"/(Test\w+|\w+Tests?)\.class$", file)]
     classes = [name for name in classes if not name.endswith(CURATOR_CLASSES_WITHOUT_TESTS)]
@@ -53,8 +55,8 @@ def _curator():
 
 
 def _zookeeper():
-    libraries = packages.maven(*JUNIT, f"org.apache.zookeeper:zookeeper:{servers.ZOOKEEPER_VERSION}:tests", "org.hamcrest:hamcrest:2.2",
-                               "org.mockito:mockito-core:4.9.0", "junit:junit:4.13.2") + ":" + servers.zookeeper_classpath()
+    libraries = packages.maven(*JUNIT, f"org.apache.zookeeper:zookeeper:{zoo_servers.ZOOKEEPER_VERSION}:tests", "org.hamcrest:hamcrest:3.0",
+                               MOCKITO, "junit:junit:4.13.2") + ":" + zoo_servers.zookeeper_classpath()
     return (packages.javac(libraries, *SHIM, "shim/ExternalFactory.java", "shim/JMXEnv.java"),
             ["org.apache.zookeeper." + name for name in ZOOKEEPER_CLASSES])
 

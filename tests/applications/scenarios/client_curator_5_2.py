@@ -24,7 +24,7 @@ class Scenario(Application):
     tolerated_elections = 0  # with two leaders
 
     def install(self) -> None:
-        libraries = packages.maven(f"org.apache.curator:curator-recipes:{self.version}", "org.slf4j:slf4j-simple:1.7.36",
+        libraries = packages.maven(f"org.apache.curator:curator-recipes:{self.version}", *packages.SLF4J,
                                    without=("ch.qos.logback:*", "org.slf4j:slf4j-log4j12"))
         self.classpath = packages.javac(libraries, "Driver.java", "CuratorLatches.java")
 

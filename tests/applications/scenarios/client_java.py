@@ -1,16 +1,15 @@
 """ZooKeeper's current client for Java."""
 
 import packages
-import servers
+import zoo_servers
 from client_library import ClientLibrary
 
 
 class Scenario(ClientLibrary):
-    version = servers.ZOOKEEPER_VERSION
-    supports_java_25 = True
+    version = zoo_servers.ZOOKEEPER_VERSION
 
     def install(self):
-        self.classpath = packages.javac(servers.zookeeper_classpath(), "Driver.java", "JavaClient.java")
+        self.classpath = packages.javac(zoo_servers.zookeeper_classpath(), "Driver.java", "JavaClient.java")
 
     def command(self):
         return self.java("JavaClient", heap_mib=64)

@@ -5,8 +5,7 @@ from scenarios import client_java
 
 
 class Scenario(client_java.Scenario):
-    version = "3.4.10"  # 3.4.14 cannot resolve any address on Java 17.
-    supports_java_25 = False
+    version = "3.4.10"  # 3.4.14 cannot resolve any address since Java 14.
     why_not_secure = "this client has no TLS"
 
     def install(self):

@@ -5,7 +5,7 @@ from client_library import ClientLibrary
 
 
 class Scenario(ClientLibrary):
-    version = "0.11.2"
+    version = "0.11.3"
 
     def install(self):
         self.executable = packages.cargo("rust-client")

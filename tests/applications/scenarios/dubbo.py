@@ -14,12 +14,12 @@ RELAY_PORTS, REPLACEMENT_PORTS = (7001, 7002), (7003, 7004)
 
 
 class Scenario(Application):
-    version = "3.3.6"
+    version = "3.3.8"
     curator_version = "5.9.0"
 
     def install(self):
         libraries = packages.maven(f"org.apache.dubbo:dubbo:{self.version}", f"org.apache.curator:curator-x-discovery:{self.curator_version}",
-                                   "org.slf4j:slf4j-simple:1.7.36", without=("ch.qos.logback:*",))
+                                   *packages.SLF4J, without=("ch.qos.logback:*",))
         self.classpath = packages.javac(libraries, "Driver.java", "DubboProgram.java")
 
     def flags(self, name: str) -> tuple[str, ...]:

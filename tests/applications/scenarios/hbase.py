@@ -2,6 +2,7 @@
 
 import packages
 from application import SESSION_TIMEOUT_MS, Application, hadoop_xml
+from scenarios import hdfs
 from servers import superuser
 
 ROLES = {"master": ("master.HMaster", (6001, 6002)), "regionserver": ("regionserver.HRegionServer", (6011, 6012))}
@@ -11,7 +12,9 @@ class Scenario(Application):
     version = "2.6.4"
 
     def install(self):
-        self.classpath = packages.javac(packages.maven(f"org.apache.hbase:hbase-server:{self.version}-hadoop3"), "Driver.java", "HBaseDriver.java")
+        # The release of Hadoop that HBase names does not run on Java 25.
+        hadoop = (f"org.apache.hadoop:hadoop-{name}:{hdfs.Scenario.version}" for name in ("common", "auth", "hdfs", "hdfs-client"))
+        self.classpath = packages.javac(packages.maven(*hadoop, f"org.apache.hbase:hbase-server:{self.version}-hadoop3"), "Driver.java", "HBaseDriver.java")
 
     def start(self):
         self.file("hbase-site.xml", hadoop_xml({

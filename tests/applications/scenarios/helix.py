@@ -7,7 +7,7 @@ PORTS = (7001, 7002)
 
 
 class Scenario(Application):
-    version = "1.4.3"
+    version = "2.0.1"
     work_znodes = r"/work/IDEALSTATES/\d+"
 
     def install(self):

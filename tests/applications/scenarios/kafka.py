@@ -14,7 +14,7 @@ class Scenario(Application):
     settings = {}
 
     def install(self):
-        self.classpath = packages.javac(packages.maven(f"org.apache.kafka:kafka_2.13:{self.version}", "org.slf4j:slf4j-simple:1.7.36"),
+        self.classpath = packages.javac(packages.maven(f"org.apache.kafka:kafka_2.13:{self.version}", *packages.SLF4J),
                                         "Driver.java", "KafkaDriver.java")
 
     def configure(self, name, settings):

@@ -15,10 +15,10 @@ REST = 3000  # the distance of Patroni's port
 
 
 class Scenario(Application):
-    version = "4.1.5"
+    version = "5.0.0"
 
     def install(self):
-        self.environment = packages.pip(f"patroni=={self.version}", "kazoo==2.11.0", "psycopg2-binary==2.9.10").parent
+        self.environment = packages.pip(f"patroni=={self.version}", "kazoo==2.11.0", "psycopg2-binary==2.9.13").parent
         self.programs = max(glob.glob("/usr/lib/postgresql/*/bin"))
 
     def start(self):

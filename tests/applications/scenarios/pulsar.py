@@ -11,7 +11,7 @@ HTTP = 2000  # the distance of a broker's HTTP port
 
 
 class Scenario(Application):
-    version = "4.0.7"
+    version = "4.2.4"
     work_znodes = r"/ledgers/\d+/\d+/L\d+"
 
     def install(self):

@@ -8,7 +8,7 @@ import packages
 from application import SESSION_TIMEOUT_MS, Application, http
 
 PORTS = (8981, 8982)
-SOLR_XML = """<solr><solrcloud><str name="host">127.0.0.1</str><int name="hostPort">%d</int><str name="hostContext">solr</str>
+SOLR_XML = """<solr><solrcloud><str name="host">127.0.0.1</str><int name="hostPort">%d</int>
 <int name="zkClientTimeout">%d</int><int name="leaderVoteWait">10000</int></solrcloud><metrics enabled="false"/></solr>"""
 CONFIGSET = {
     "solrconfig.xml": """<config><luceneMatchVersion>9.0</luceneMatchVersion><schemaFactory class="ClassicIndexSchemaFactory"/>
@@ -20,8 +20,7 @@ CONFIGSET = {
 
 
 class Scenario(Application):
-    version = "9.10.1"
-    supports_java_25 = True
+    version = "10.1.0"
     work_znodes = r"/aliases\.json"
 
     def install(self):
