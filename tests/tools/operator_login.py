@@ -20,15 +20,21 @@ WITHOUT_SESSION = "migrate", "back", "--cancel"
 
 
 class Recorder:
-    """Relays connections to a port, and records what the callers send. With `hides_challenges`, it plays a server that gives none."""
+    """Relays connections to a port, and records what the callers send.
 
-    def __init__(self, port, hides_challenges=False):
-        self.hides_challenges = hides_challenges
-        self.target, self.sent, self.is_over = ("127.0.0.1", port), b"", False
+    With `hides_challenges`, it plays a server that gives none. With `tls`, it serves its callers with that context."""
+
+    def __init__(self, port, hides_challenges=False, tls=None):
+        self.hides_challenges, self.tls = hides_challenges, tls
+        self.target, self.messages, self.is_over = ("127.0.0.1", port), [], False
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.address = "127.0.0.1:%d" % self.listener.getsockname()[1]
         self.thread = threading.Thread(target=self.relay)
         self.thread.start()
+
+    @property
+    def sent(self):
+        return b"".join(self.messages)
 
     def relay(self):
         with selectors.DefaultSelector() as ready:
@@ -37,6 +43,8 @@ class Recorder:
                 for key, _ in ready.select(0.1)[:1]:
                     if key.fileobj is self.listener:
                         caller, node = self.listener.accept()[0], socket.create_connection(self.target)
+                        if self.tls:
+                            caller = self.tls.wrap_socket(caller, server_side=True)
                         ready.register(caller, selectors.EVENT_READ, (node, True))
                         ready.register(node, selectors.EVENT_READ, (caller, False))
                     elif not self.forward(key.fileobj, *key.data):
@@ -49,24 +57,18 @@ class Recorder:
     def forward(self, source, destination, records):
         try:
             data = source.recv(65536)
-            self.sent += data if records else b""
-            if self.hides_challenges and not records:
+            if records:
+                self.messages.append(data)
+            elif self.hides_challenges:
                 data = data.replace(b"troupe challenge ", b"not a challenge: ")
             destination.sendall(data)
             return bool(data)
-        except ConnectionError:
+        except (ConnectionError, ssl.SSLError):
             return False
 
     def close(self):
         self.is_over = True
         self.thread.join()
-
-
-def frames_of(stream):
-    while stream:
-        end = 4 + int.from_bytes(stream[:4])
-        yield stream[4:end]
-        stream = stream[end:]
 
 
 class OperatorLogin(SingleNodeTest):
@@ -80,13 +82,12 @@ class OperatorLogin(SingleNodeTest):
         self.addCleanup(recorder.close)
         return recorder
 
-    def record(self, *commands):
-        """Returns what these commands have sent."""
-        recorder = self.recorder(self.port)
+    def record(self, *commands, tls=None):
+        recorder = self.recorder(self.port, tls=tls)
         for command in commands:
             code, output, errors = harness.run(*command, self.config, "--server=" + recorder.address)
             self.assertEqual(code, 0, output + errors)
-        return recorder.sent
+        return recorder
 
     def log_in(self, scheme, secret):
         login = struct.pack(">i", 0) + raw.string(scheme) + raw.string(secret)
@@ -94,7 +95,7 @@ class OperatorLogin(SingleNodeTest):
 
     def test_a_recorded_login_is_useless(self):
         self.start_with_secret()
-        sent = self.record(WITH_SESSION, WITHOUT_SESSION)
+        sent = self.record(WITH_SESSION, WITHOUT_SESSION).sent
         self.assertNotIn(TOKEN, sent)
         proofs = re.findall(PROOF, sent)
         self.assertGreaterEqual(len(proofs), 2)
@@ -109,14 +110,14 @@ class OperatorLogin(SingleNodeTest):
 
     def test_an_order_with_the_token_is_refused(self):
         self.start_with_secret()
-        order = next(frame for frame in frames_of(self.record(WITHOUT_SESSION)) if re.search(PROOF, frame))
+        order = next(one[4:] for one in self.record(WITHOUT_SESSION).messages if re.search(PROOF, one))  # without its length
         with raw.RawClient(("127.0.0.1", self.port)) as caller:
             caller.send_frame(order.replace(raw.string(re.search(PROOF, order)[0]), raw.string(TOKEN)))
             self.assertIn(b"only a superuser may run this command", caller.receive_frame())
 
     def test_a_client_port_without_a_challenge_gets_no_token(self):
         self.start_with_secret()
-        for command, error in (WITH_SESSION, "gives no challenge"), (WITHOUT_SESSION, "does not know this command"):
+        for command, error in (WITH_SESSION, "gives no challenge"), ((*WITHOUT_SESSION, "--wait=1"), "does not know this command"):
             with self.subTest(command):
                 recorder = self.recorder(self.port, hides_challenges=True)
                 _, output, errors = harness.run(*command, self.config, "--server=" + recorder.address)
@@ -132,23 +133,13 @@ class OperatorLogin(SingleNodeTest):
         self.assertIn("gives no challenge", output + errors)
 
     def test_an_order_with_tls_answers_a_challenge_too(self):
+        self.start_with_secret()
         self.assertEqual(harness.run("certs", f"--dir={self.dir}", "127.0.0.1")[0], 0)
-        self.start_with_secret(f'secure-client-port = {self.port + 1}\ntls-certificate = "127.0.0.1.pem"')
-        command = *WITHOUT_SESSION, self.config, f"--tls-ca={self.dir}/ca.pem"
-        code, output, errors = harness.run(*command, f"--server=127.0.0.1:{self.port + 1}")
-        self.assertEqual(code, 0, output + errors)
-
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.dir / "127.0.0.1.pem")
-        listener = self.enterContext(context.wrap_socket(socket.create_server(("127.0.0.1", 0)), server_side=True))
-        listener.settimeout(harness.PATIENCE_S)
-        running = threading.Thread(target=harness.run, args=(*command, "--server=127.0.0.1:%d" % listener.getsockname()[1]))
-        running.start()
-        self.addCleanup(running.join)
-        with listener, listener.accept()[0] as caller:
-            first_order = caller.recv(65536)
-        self.assertNotIn(TOKEN, first_order)
-        self.assertIn(b"troupe operator challenge", first_order)
+        sent = self.record((*WITHOUT_SESSION, f"--tls-ca={self.dir}/ca.pem"), tls=context).sent
+        self.assertNotIn(TOKEN, sent)
+        self.assertRegex(sent, PROOF)
 
 
 harness.main()
