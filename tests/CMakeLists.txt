@@ -130,8 +130,10 @@ troupe_subfolders(folders client/*.cpp client/*/*.cpp)
 troupe_unit_tests(client test_headers_caf FOLDERS ${folders} LINK troupe_named troupe_async troupe_zkclient)
 troupe_unit_tests(migration test_headers FOLDERS migration/zookeeper migration/operations migration/mirror LINK troupe_migration troupe_sim_disk)
 troupe_subfolders(folders actors/*.cpp actors/*/*.cpp)
+list(REMOVE_ITEM folders actors/extension)  # Its tests include the client library, whose names the other folders use for their helpers.
 troupe_unit_tests(actors test_headers_actors FOLDERS ${folders} LINK troupe_server troupe_sim_disk)
-target_sources(test_actors PRIVATE persistence/disk_faults.cpp)
+troupe_unit_tests(extension test_headers_actors FOLDERS actors/extension LINK troupe_server troupe_sim_disk)
+target_sources(test_extension PRIVATE persistence/disk_faults.cpp)
 set_source_files_properties(persistence/disk_faults.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # it defines what others call
 troupe_subfolders(folders server/*/*.cpp tools/*/*.cpp tools/operations/*/*.cpp)
 troupe_unit_tests(tools test_headers_actors FOLDERS ${folders} parsers LINK troupe_tools troupe_named troupe_sim_disk)

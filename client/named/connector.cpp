@@ -360,7 +360,7 @@ class connector_actor final : public caf::event_based_actor {
   std::map<caf::actor_addr, std::set<ticket>> tickets_by_target_;
   std::map<std::string, peer_process> peers_;                ///< by HOST:PORT
   std::map<std::string, std::chrono::milliseconds> pauses_;  ///< before the next dial, by HOST:PORT
-  std::map<ticket, pinged_batch> batches_;  ///< by the number of their ping
+  std::map<ticket, pinged_batch> batches_;                   ///< by the number of their ping
   peer_confirmations confirmations_;
   std::map<caf::actor_addr, ticket> watched_;  ///< the peers of `confirmations_`
 };

@@ -293,9 +293,7 @@ client::reply client::request(zk::op op, std::string_view body) {
   reply result;
   send(
       op, [&](jute::writer& w) { w.out().append(body); },
-      [&](zk::err error, jute::reader& in) {
-        result = {error, std::string(in.rest())};
-      });
+      [&](zk::err error, jute::reader& in) { result = {error, std::string(in.rest())}; });
   wait();
   return result;
 }

@@ -70,7 +70,7 @@ struct settings {
   bool alone = false;                    ///< no other node can have what this one lacks
   std::vector<std::string> operator_tokens{};  ///< the proof of any makes a superuser, by the scheme "operator"
   std::string http_token{};  ///< marks the connections of the node's own HTTP port; it never leaves the process
-  std::string digest_algorithm = "sha1";       ///< OpenSSL's name
+  std::string digest_algorithm = "sha1";  ///< OpenSSL's name
   bool accepts_digest = true;
   bool accepts_kerberos = false;    ///< somebody answers effects.kerberos
   bool allows_failed_sasl = false;  ///< the client continues without the identity, unless SASL is enforced

@@ -46,7 +46,7 @@ struct way_back_answer {
   std::optional<tree::hold> hold{};
   std::string page{};  ///< empty: the node cannot send the page that was asked for
   bool is_last_page = false;
-  std::uint64_t data_bytes = 0;               ///< of all paths and values
+  std::uint64_t data_bytes = 0;  ///< of all paths and values
   std::uint64_t ttl_znodes = 0;
 };
 

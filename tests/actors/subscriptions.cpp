@@ -16,7 +16,7 @@
 namespace troupe::actors {
 namespace {
 
-zxid_t zxid_at(std::uint32_t counter) { return make_zxid(1, counter); }
+zxid_t z(std::uint32_t counter) { return make_zxid(1, counter); }
 
 /// What a disk does that has forgotten.
 struct rotten_log : persistence::memory_log {
@@ -25,11 +25,11 @@ struct rotten_log : persistence::memory_log {
   }
 };
 
-log_record record_at(std::uint32_t counter) {
+log_record record(std::uint32_t counter) {
   commit::transaction_builder b;
   auto data = std::to_string(counter);
   b.changes.push_back({commit::change_draft::kind::set_data, zk::op::set_data, "/a", data, {}, 0, 1});
-  return {zxid_at(counter), b.build(1, 0, 0, 0)};
+  return {z(counter), b.build(1, 0, 0, 0)};
 }
 
 struct subscription_fixture {
@@ -58,7 +58,7 @@ struct subscription_fixture {
   /// Without waiting for the disk.
   void append(std::uint32_t from, std::uint32_t to) {
     zab::append_records a;
-    for (auto i = from; i <= to; ++i) a.records.push_back(record_at(i));
+    for (auto i = from; i <= to; ++i) a.records.push_back(record(i));
     self->send(writer, box(msg::persist{++token, {std::move(a)}}));
   }
   msg::past_records read(zxid_t after, zxid_t upto, std::size_t max_bytes = 1 << 20) {
@@ -119,39 +119,39 @@ struct subscription_fixture {
   caf::actor writer, notifier;
 };
 
-using received = std::pair<zxid_t, std::string>;
+using told = std::pair<zxid_t, std::string>;
 
 TEST_CASE("the log writer tells what is committed, and nothing behind it, also of what was just handed to it") {
   subscription_fixture f;
   f.append(1, 5);
-  auto h = f.read(zxid_at(1), zxid_at(4));
+  auto h = f.read(z(1), z(4));
   CHECK_FALSE(h.too_old);
   CHECK(h.what.serial == 5);
   CHECK(h.what.conn == 6);
   REQUIRE(h.records.size() == 3);
   for (std::uint32_t i = 0; i < 3; ++i) {
-    CHECK(h.records[i].zxid == zxid_at(2 + i));
-    CHECK(h.records[i].payload.view() == record_at(2 + i).payload.view());
+    CHECK(h.records[i].zxid == z(2 + i));
+    CHECK(h.records[i].payload.view() == record(2 + i).payload.view());
   }
-  CHECK(f.read(zxid_at(2), zxid_at(5), 1).records.size() == 1);
-  CHECK(f.read(zxid_at(5), zxid_at(5)).records.empty());
-  CHECK(f.read(zxid_at(4), zxid_at(4)).records.empty());
+  CHECK(f.read(z(2), z(5), 1).records.size() == 1);
+  CHECK(f.read(z(5), z(5)).records.empty());
+  CHECK(f.read(z(4), z(4)).records.empty());
 }
 
 TEST_CASE("the log writer says when the log begins later than what is wanted, and where") {
   subscription_fixture f;
-  for (std::uint32_t i = 1; i <= 9; ++i) f.append(i, i), f.read(0, zxid_at(i));
-  f.self->send(f.writer, box(msg::checkpointed{zxid_at(9)}));
-  auto h = f.read(zxid_at(1), zxid_at(9));
+  for (std::uint32_t i = 1; i <= 9; ++i) f.append(i, i), f.read(0, z(i));
+  f.self->send(f.writer, box(msg::checkpointed{z(9)}));
+  auto h = f.read(z(1), z(9));
   CHECK(h.too_old);
-  CHECK(h.base == zxid_at(8));
+  CHECK(h.base == z(8));
   CHECK(h.records.empty());
-  CHECK(f.read(zxid_at(8), zxid_at(9)).records.size() == 1);
+  CHECK(f.read(z(8), z(9)).records.size() == 1);
 }
 
 TEST_CASE("a rotten record ends the node: it is told as nothing else") {
   subscription_fixture f(std::make_unique<rotten_log>());
-  f.self->send(f.writer, box(msg::read_past_records{{1, 1, 0, zxid_at(5)}, 1, f.test}));
+  f.self->send(f.writer, box(msg::read_past_records{{1, 1, 0, z(5)}, 1, f.test}));
   std::string why;
   f.self->receive(
       unbox([&](boxed<msg::fatal>& m) { why = m->why; }, [&](boxed<msg::past_records>&) { why = "history"; }));
@@ -161,24 +161,24 @@ TEST_CASE("a rotten record ends the node: it is told as nothing else") {
 TEST_CASE("a subscription in the past gets it from the log, then its reply") {
   subscription_fixture f;
   f.append(1, 6);
-  f.subscribe(actor_port_bit | 1, zxid_at(2), zxid_at(5));
-  CHECK(f.next() == received{zxid_at(3), "3"});
-  CHECK(f.next() == received{zxid_at(4), "4"});
-  CHECK(f.next() == received{zxid_at(5), "5"});
-  CHECK(f.next() == received{zxid_at(5), "reply"});
+  f.subscribe(actor_port_bit | 1, z(2), z(5));
+  CHECK(f.next() == told{z(3), "3"});
+  CHECK(f.next() == told{z(4), "4"});
+  CHECK(f.next() == told{z(5), "5"});
+  CHECK(f.next() == told{z(5), "reply"});
   stream_batch s;
   auto& i = s.items.emplace_back();
-  i.what = stream_item::kind::transaction, i.zxid = zxid_at(6);
-  s.transactions.push_back({zxid_at(5), record_at(6).payload});
+  i.what = stream_item::kind::transaction, i.zxid = z(6);
+  s.transactions.push_back({z(5), record(6).payload});
   f.self->send(f.notifier, box(std::move(s)));
-  CHECK(f.next() == received{zxid_at(6), "6"});
+  CHECK(f.next() == told{z(6), "6"});
 }
 
 TEST_CASE("a subscription for which the log begins too late asks the commit actor for the state") {
   subscription_fixture f;
-  for (std::uint32_t i = 1; i <= 9; ++i) f.append(i, i), f.read(0, zxid_at(i));
-  f.self->send(f.writer, box(msg::checkpointed{zxid_at(9)}));
-  f.subscribe(actor_port_bit | 1, zxid_at(2), zxid_at(9));
+  for (std::uint32_t i = 1; i <= 9; ++i) f.append(i, i), f.read(0, z(i));
+  f.self->send(f.writer, box(msg::checkpointed{z(9)}));
+  f.subscribe(actor_port_bit | 1, z(2), z(9));
   f.self->receive(unbox([&](boxed<msg::read_past_records>& m) { f.pass_on(*m); }));
   f.self->receive(unbox([&](boxed<msg::past_records>& m) { f.self->send(f.notifier, envelope(m)); }));
   watch::state_wanted asked;
@@ -188,15 +188,15 @@ TEST_CASE("a subscription for which the log begins too late asks the commit acto
   CHECK(asked.serial == 77);
   stream_batch s;
   auto& i = s.items.emplace_back();
-  i.what = stream_item::kind::state, i.conn = asked.conn, i.zxid = zxid_at(9);
+  i.what = stream_item::kind::state, i.conn = asked.conn, i.zxid = z(9);
   capnp::MallocMessageBuilder m;
   auto n = m.initRoot<wire::Notification>();
-  n.setSubscription(1), n.setZxid(zxid_at(9));
+  n.setSubscription(1), n.setZxid(z(9));
   n.initState().initNodes(1)[0].setData(wire::as_data("state"));
   s.subscriptions.push_back({1, "/a", subscription_scope::node, 0, true, 77, {wire::flatten(m)}, false});
   f.self->send(f.notifier, box(std::move(s)));
-  CHECK(f.next() == received{zxid_at(9), "state"});
-  CHECK(f.next() == received{zxid_at(9), "reply"});
+  CHECK(f.next() == told{z(9), "state"});
+  CHECK(f.next() == told{z(9), "reply"});
 }
 
 TEST_CASE("a connection that catches up goes on when the gateway says that it is drained") {
@@ -206,13 +206,13 @@ TEST_CASE("a connection that catches up goes on when the gateway says that it is
   caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);
   f.start_notifier(nullptr, l);
   f.append(1, 3);
-  f.subscribe(actor_port_bit | 1, zxid_at(1), zxid_at(3));
+  f.subscribe(actor_port_bit | 1, z(1), z(3));
   for (std::uint32_t i = 2; i <= 3; ++i) {
-    CHECK(f.next() == received{zxid_at(i), std::to_string(i)});
+    CHECK(f.next() == told{z(i), std::to_string(i)});
     CHECK(f.frames.empty());
     f.self->send(f.notifier, box(msg::drained{actor_port_bit | 1}));
   }
-  CHECK(f.next() == received{zxid_at(3), "reply"});
+  CHECK(f.next() == told{z(3), "reply"});
 }
 
 TEST_CASE("sockets are looked at between the turns of a connection that catches up") {
@@ -222,15 +222,15 @@ TEST_CASE("sockets are looked at between the turns of a connection that catches 
   caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);
   f.self->wait_for(f.notifier);
   f.start_notifier(&loop, limits);
-  f.subscribe(actor_port_bit | 1, zxid_at(1), zxid_at(4));
+  f.subscribe(actor_port_bit | 1, z(1), z(4));
   loop.turn();
   f.self->receive(unbox([&](boxed<msg::read_past_records>& m) {
-    f.self->send(f.notifier, box(msg::past_records{m->what, {record_at(2), record_at(3), record_at(4)}, false, 0}));
+    f.self->send(f.notifier, box(msg::past_records{m->what, {record(2), record(3), record(4)}, false, 0}));
   }));
   f.self->receive(unbox([](boxed<delivery_batch>&) {}));  // says that the reply is held
   for (std::uint32_t i = 2; i <= 4; ++i) {
     loop.turn();
-    CHECK(f.next() == received{zxid_at(i), std::to_string(i)});
+    CHECK(f.next() == told{z(i), std::to_string(i)});
     CHECK_FALSE(f.self->has_next_message());
   }
   caf::anon_send_exit(f.notifier, caf::exit_reason::user_shutdown);

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Runs clang-tidy with the compile commands of a build; ./dev tidy calls it. Exit code 1 if there is a finding.
 
 Most of the time goes into the headers of CAF, Cap'n Proto and the standard library, so the sources of a directory are checked as one

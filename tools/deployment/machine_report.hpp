@@ -19,8 +19,8 @@ struct machine_report {
   bool has_work = false;  ///< a file changes, or an earlier run was interrupted before the reload
   bool is_new = false;    ///< no files of `troupe init` are installed yet
   bool is_running = false;
-  std::string certificate{};       ///< the installed one in PEM, without its key
-  std::string release{};           ///< of the running node, or else of the executable
+  std::string certificate{};  ///< the installed one in PEM, without its key
+  std::string release{};      ///< of the running node, or else of the executable
   /// The connections whose certificate is of a CA that the new files drop, by identity.
   std::map<std::string, std::uint64_t> locked_out_clients{};
 

@@ -26,10 +26,10 @@ struct announcement {
   endpoint address{};
   /// Random, so that a stale znode never leads to another actor at a reused port.
   std::string actor{};
-  std::set<std::string> accepts{};        ///< CAF's signatures of a typed actor
-  std::string name{};                     ///< the stable name of a member of a service; may be empty
-  bool tls = false;                       ///< The port takes only TLS.
-  type_layouts layouts{};                 ///< of all types that the process knows
+  std::set<std::string> accepts{};  ///< CAF's signatures of a typed actor
+  std::string name{};               ///< the stable name of a member of a service; may be empty
+  bool tls = false;                 ///< The port takes only TLS.
+  type_layouts layouts{};           ///< of all types that the process knows
   bool operator==(const announcement&) const = default;
 };
 

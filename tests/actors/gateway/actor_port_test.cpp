@@ -123,7 +123,7 @@ TEST_CASE("pipelined requests are answered in their order, in one frame, and rea
   actor_client c(f);
   c.hello();
   std::string all;
-  std::vector<testing::asked> list{{1, create, create_body("/p", "0")}};
+  std::vector<asked> list{{1, create, create_body("/p", "0")}};
   for (int i = 2; i <= 100; ++i)
     list.push_back({i, i % 2 ? get_data : set_data, i % 2 ? get_body("/p") : set_body("/p", std::to_string(i))});
   all += requests_frame(list);
@@ -322,7 +322,7 @@ TEST_CASE("replies that wait for a slow client's subscription take no other clie
   actor_client slow(f), other(f);
   slow.hello();
   for (auto* path : {"/a", "/b", "/c"}) slow.ask(create, create_body(path, std::string(900'000, 'x')));
-  std::vector<testing::asked> many{{1, subscribe, test::subscribe_body(1, "/", subscription_scope::subtree, 0)}};
+  std::vector<asked> many{{1, subscribe, test::subscribe_body(1, "/", subscription_scope::subtree, 0)}};
   for (int i = 2; i <= 20; ++i) many.push_back({i, get_data, get_body("/")});
   slow.send(requests_frame(many));
   other.send(hello_frame());
@@ -342,7 +342,7 @@ TEST_CASE("an actor client that reads late gets shared replies past the limit on
   f.book.processor->on_pool({.sizes = {.window_bytes = SIZE_MAX}});
   const std::string data(900'001, 'b');
   slow.ask(create, create_body("/big", data));
-  std::vector<testing::asked> many;
+  std::vector<asked> many;
   for (int i = 1; i <= 64; ++i) many.push_back({i, get_data, get_body("/big")});
   slow.send(requests_frame(many));
   CHECK(f.book.processor->unsent_reply_bytes() < 2 * data.size());
@@ -385,7 +385,7 @@ TEST_CASE("answers of any size reach a slow reader, in frames that are closed on
   c.hello();
   std::string data(300'001, 'b');
   c.ask(create, create_body("/big", data));
-  std::vector<testing::asked> many;
+  std::vector<asked> many;
   for (int i = 1; i <= 40; ++i) many.push_back({i, get_data, get_body("/big")});
   c.send(requests_frame(many));
   auto items = c.items();

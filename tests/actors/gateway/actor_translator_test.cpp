@@ -155,7 +155,7 @@ TEST_CASE("a frame that is not whole is waited for, and no longer than it may be
 TEST_CASE("a batch has its size even where requests must be small") {
   fixture f({1'024, 1'024});
   f.greet();
-  std::vector<testing::asked> list;
+  std::vector<asked> list;
   for (int i = 1; i <= 60; ++i) list.push_back({i, get_data, std::string(1'000, 'x')});
   CHECK(f.take(requests_frame(list)).empty());
   CHECK(f.take(requests_frame({{1, get_data, std::string(1'016, 'x')}})).empty());
@@ -206,7 +206,7 @@ TEST_CASE("calls are numbered from 1, and operations are those of clients") {
 }
 
 TEST_CASE("a frame has at most so many requests") {
-  std::vector<testing::asked> list(4'096, testing::asked{1, get_data, ""});
+  std::vector<asked> list(4'096, asked{1, get_data, ""});
   CHECK(greeted(requests_frame(list)).empty());
   list.push_back({1, get_data, ""});
   CHECK(greeted(requests_frame(list)) == "sent 4097 requests in a frame; the limit is 4096");

@@ -26,7 +26,7 @@ namespace {
 const std::string hello = frame(std::string(44, '\1'));  // stands for a ConnectRequest; its echo for the response
 
 /// A client whose session stands.
-client session(std::uint16_t port) {
+client open_session(std::uint16_t port) {
   client c(port);
   c.send(hello);
   REQUIRE(c.read(hello.size()) == hello);
@@ -102,7 +102,7 @@ struct turned_gateway : turned_fixture, local_listener {
 
 TEST_CASE("a client gets the replies to its frames in their order, and the commit actor knows its address") {
   gateway_fixture f;
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   std::string all;
   for (int i = 0; i < 1000; ++i) all += frame(std::string("request ").append(std::to_string(i)));
   c.send(all);
@@ -123,7 +123,7 @@ TEST_CASE("frames that arrive byte by byte are put together") {
 
 TEST_CASE("a frame of the greatest length is taken, one byte more closes the connection without a reply") {
   gateway_fixture f;
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   auto greatest = frame(std::string(0xfffff, 'g'));
   c.send(greatest);
   CHECK(c.read(greatest.size()) == greatest);
@@ -135,7 +135,7 @@ TEST_CASE("a frame of the greatest length is taken, one byte more closes the con
 
 TEST_CASE("a negative length closes the connection without a reply") {
   gateway_fixture f;
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   c.send("\xff\xff\xff\xff");
   CHECK(c.read_all().empty());
 }
@@ -148,7 +148,7 @@ TEST_CASE("garbage instead of a ConnectRequest never reaches the commit actor") 
     c.send(garbage);
     CHECK(c.read_all().empty());
   }
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   std::lock_guard lock(f.log.mutex);
   CHECK(f.log.opened == 1);
 }
@@ -165,16 +165,18 @@ TEST_CASE("a connection that sends no whole ConnectRequest in time is closed") {
 
 TEST_CASE("a client that goes away is reported closed, and its id is not used again") {
   gateway_fixture f;
-  { auto c = session(f.port); }
+  {
+    auto c = open_session(f.port);
+  }
   f.log.wait([&] { return f.log.closed == 1; });
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   c.send(frame("still"));
   CHECK(c.read(9) == frame("still"));
 }
 
 TEST_CASE("the kernel asks a silent client whether it is still there, and gives it up after a minute") {
   gateway_fixture f;
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   auto fd = other_end(c);
   CHECK(option_of(fd, SOL_SOCKET, SO_KEEPALIVE) == 1);
   CHECK(option_of(fd, IPPROTO_TCP, TCP_KEEPIDLE) +
@@ -185,7 +187,7 @@ TEST_CASE("the kernel asks a silent client whether it is still there, and gives 
 TEST_CASE("a connection is closed after the reply that ends it, and the reply survives what the client pipelined") {
   gateway_fixture f;
   for (int i = 0; i < 20; ++i) {
-    auto c = session(f.port);
+    auto c = open_session(f.port);
     std::string junk;
     for (int n = 0; n < 200; ++n) junk += frame("pipelined after the end");
     c.send(frame("close") + junk);
@@ -197,7 +199,7 @@ TEST_CASE("a client with too many requests outstanding is not read until they ar
   gateway::options o;
   o.max_outstanding = 10;
   gateway_fixture f(o);
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   f.log.hold = true;
   std::string all;
   for (int i = 0; i < 95; ++i) all += frame(std::string("r").append(std::to_string(i)));
@@ -218,7 +220,7 @@ TEST_CASE("requests past the bound of all connections wait, and none is lost") {
   o.max_outstanding_total = 8;
   gateway_fixture f(o);
   std::vector<client> clients;
-  for (int i = 0; i < 4; ++i) clients.push_back(session(f.port));
+  for (int i = 0; i < 4; ++i) clients.push_back(open_session(f.port));
   std::string all;
   for (int i = 0; i < 500; ++i) all += frame(std::string("r").append(std::to_string(i)));
   for (auto& c : clients) c.send(all);
@@ -229,20 +231,20 @@ TEST_CASE("a client that never reads its events is closed at the bound, others a
   gateway::options o;
   o.max_output = 8 << 20;
   gateway_fixture f(o);
-  auto slow = session(f.port);
+  auto slow = open_session(f.port);
   // In one write, because the gateway reads no further request while the first events are unread.
   std::string requests;
   for (int i = 0; i < 64; ++i) requests += frame("many 1000000");
   slow.send(requests);
   f.log.wait([&] { return f.log.closed == 1; });
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   c.send(frame("x"));
   CHECK(c.read(5) == frame("x"));
 }
 
 TEST_CASE("a slow reader gets everything") {
   gateway_fixture f;
-  auto slow = session(f.port);
+  auto slow = open_session(f.port);
   std::size_t expected = 0;
   for (int i = 0; i < 20; ++i) {
     slow.send(frame("many 1000000"));
@@ -258,14 +260,14 @@ TEST_CASE("connections past the bound get no session, in all and per address") {
   for (auto& o : {all, each}) {
     gateway_fixture f(o);
     {
-      auto a = session(f.port), b = session(f.port);
+      auto a = open_session(f.port), b = open_session(f.port);
       client c(f.port);
       c.send(hello);
       CHECK(c.read_all().empty());
       CHECK(f.stats.connections_refused == 1);
     }
     f.log.wait([&] { return f.log.closed == 2; });
-    auto d = session(f.port);
+    auto d = open_session(f.port);
     CHECK(d.connected);
   }
 }
@@ -323,7 +325,7 @@ TEST_CASE("a process without descriptors refuses connections at once and serves 
   gateway::options o;
   o.handshake_timeout_ms = 3'600'000;
   gateway_fixture f(o);
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   // The first line makes the logger, and the sanitizer needs a pipe to check each type that is new to it.
   spdlog::info("the test takes all descriptors away");
   rlimit before{};
@@ -354,7 +356,7 @@ TEST_CASE("a process without descriptors refuses connections at once and serves 
 
 TEST_CASE("an event does not count as a reply") {
   gateway_fixture f;
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   for (int i = 0; i < 100; ++i) c.send(frame("many 10"));
   CHECK(c.read(100 * (14 + 11)).size() == 2500);
   f.on_loop([] {});
@@ -366,7 +368,7 @@ TEST_CASE("a client that takes its last replies slowly gets all of them") {
   gateway::options o;
   o.close_timeout_ms = 1'000;
   gateway_fixture f(o);
-  auto c = session(f.port);
+  auto c = open_session(f.port);
   constexpr std::size_t part = 100'000, parts = 300;  // no socket buffer holds it
   c.send(frame("many " + std::to_string(part * parts)) + frame("close"));
   std::size_t got = 0;
@@ -382,7 +384,7 @@ TEST_CASE("a client whose ConnectRequest waits for others is not late") {
   gateway::options o;
   o.handshake_timeout_ms = 1'000, o.max_outstanding_total = 1;
   gateway_fixture f(o);
-  auto first = session(f.port);
+  auto first = open_session(f.port);
   f.log.hold = true;
   first.send(frame("x"));
   f.log.wait([&] { return f.log.frames == 2; });
@@ -396,7 +398,7 @@ TEST_CASE("a client whose ConnectRequest waits for others is not late") {
 
 TEST_CASE("who sent a paced piece hears of it when the client has taken it, and not before") {
   gateway_fixture f;
-  auto c = session(f.port), other = session(f.port);
+  auto c = open_session(f.port), other = open_session(f.port);
   constexpr std::size_t size = 30'000'000;  // no socket buffer holds it
   auto request = frame("paced " + std::to_string(size));
   c.send(request);
