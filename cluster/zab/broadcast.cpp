@@ -74,6 +74,11 @@ void leader::submit(std::vector<commit::prepared> list, std::int64_t now_ms, eff
       propose(std::move(records), now_ms, fx);
       return self_.end("the zxid counter of epoch " + std::to_string(epoch_) + " is used up");
     }
+    // What follows was prepared on top of the change, so only the end of this leadership can drop the change.
+    if (begins_change_without_quorum(next)) {
+      propose(std::move(records), now_ms, fx);
+      return self_.end("a membership change is dropped, because no quorum of its voters is in sync any more");
+    }
     if (bytes + next.txn.size() > self_.settings.chunk_bytes && !records.empty()) {
       propose(std::move(records), now_ms, fx);
       records.clear();

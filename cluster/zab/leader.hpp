@@ -95,6 +95,7 @@ class leader {
 
   // ---- succession.cpp
   void give_up_handing_over(std::int64_t now_ms);
+  bool begins_change_without_quorum(const commit::prepared&) const;
   void on_members();
   void conclude_member_change(effects&);
 

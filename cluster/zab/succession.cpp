@@ -66,6 +66,21 @@ void leader::give_up_handing_over(std::int64_t now_ms) {
 
 // ---- members
 
+/// The commit processor has checked the new voters, but a change may wait for a batch in flight after that. Once the change is in
+/// the log, no leader can be elected without a quorum of those voters.
+bool leader::begins_change_without_quorum(const commit::prepared& next) const {
+  if (next.origin != 0)
+    return false;  // Such a record answers no client, so the writes of clients need not be read here.
+  const auto record = members::read_members({assigned_ + 1, next.txn});
+  if (!record || record->end.empty()) return false;
+  const auto& instances = record->members.identity.instances;
+  std::vector<node_id> synced{self_.id()};
+  for (const auto& [id, learner] : learners_)
+    if (learner.at == stage::synced && (instances.bound.empty() || instances.of(id) == learner.instance))
+      synced.push_back(id);
+  return !membership{record->members.members}.quorum(synced);
+}
+
 void leader::on_members() {
   for (auto& [id, learner] : learners_) {
     learner.voter = self_.ensemble().votes(id);
@@ -73,6 +88,7 @@ void leader::on_members() {
     if (learner.voter && learner.accepted_epoch > epoch_)
       self_.end("node " + std::to_string(id) + ", which is now a voter, has accepted a later epoch than this leader");
   }
+  check_quorum();  // A leader that can commit nothing would hide the lack of a quorum from the status.
 }
 
 /// A change that has begun for good is ended, by whoever leads then.

@@ -105,6 +105,29 @@ TEST_CASE("a replacement neither commits nor serves until the others have commit
   CHECK(leader.sent<up_to_date>() == 1);
 }
 
+TEST_CASE("a leader logs a change of members only while the instances that the change binds are its quorum") {
+  const auto is_logged_beside = [](const std::vector<node_instance>& learners) {
+    elected_node leader(3);
+    leader.meet(learners);
+    REQUIRE(leader.leads());
+    const auto change = change_of_members(leader.peer.members(), {{3}});
+    const bool is_logged = leader.propose(change.begin) != bound_at;
+    CHECK(leader.leads() == is_logged);
+    return is_logged;
+  };
+  CHECK(is_logged_beside({{2, original(2)}, {3, original(3)}}));
+  CHECK_FALSE(is_logged_beside({{2, original(2)}}));
+  CHECK_FALSE(is_logged_beside({{2, original(2)}, {3, wiped(3)}}));
+}
+
+TEST_CASE("a leader steps down if a members record retires an instance that its quorum needs") {
+  elected_node leader(3);
+  leader.meet({{2, original(2)}});
+  REQUIRE(leader.leads());
+  leader.propose(binding_record(3, {{2, wiped(2)}}));
+  CHECK_FALSE(leader.leads());
+}
+
 TEST_CASE("a serving leader refuses a node that announces its replacement, and goes on") {
   elected_node leader(3);
   leader.meet({{2, original(2)}});

@@ -56,8 +56,7 @@ void script::change_members(const std::string& name, const std::function<void(st
     };
     return now.version > version && std::ranges::equal(now.members, wanted, is_same);
   };
-  repeat_command(
-      name, [&] { nodes_.reconfigure(wanted); }, is_done);
+  repeat_command(name, [&] { nodes_.reconfigure(wanted); }, is_done);
 }
 
 void script::add_voter(node_id id) {
@@ -78,6 +77,13 @@ void script::remove_members(const node_list& ids) {
 void script::record_address(node_id id) {
   change_members(fmt::format("member address {}", id),
                  [&](auto& members) { put_entry(members, entry_of(id, !nodes_.votes(id))); });
+}
+
+void script::request_members(const node_list& voters) {
+  announce("one reconfig to the voters " + voters.text());
+  std::vector<zab::member> wanted;
+  for (const auto id : voters) wanted.push_back(entry_of(id));
+  if (!nodes_.reconfigure(wanted)) throw std::logic_error("request_members needs a leader");
 }
 
 void script::transfer_leadership(node_id id) {

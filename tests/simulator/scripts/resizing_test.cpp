@@ -104,3 +104,47 @@ SCRIPT("commands grow one node by way of observers, and leave only a node whose 
   s.remove_members(2);
   expect_members_after_crash(s, 3);
 }
+
+namespace {
+
+void start_voter_and_observer(troupe::sim::script& s) {
+  start_with_data(s, 1);
+  s.list(2, {1, 2});
+  s.start(2);
+  s.add_observer(2);
+  s.expect_members(1, 2);
+}
+
+}  // namespace
+
+SCRIPT("a change is dropped if its only voter is wiped while the change waits for the leader's disk", .voters = 1) {
+  start_voter_and_observer(s);
+  auto& writer = s.open_session(1);
+  s.stall_disk(1, 200);
+  troupe::history::request write;
+  write.op = troupe::zk::op::set_data;
+  write.path = "/before";
+  writer.ask(write);
+  s.expect("a write waits for the disk", [&] { return s.at(1).zab->has_batch_in_flight(); });
+  s.request_members(2);
+  s.expect("the leader has accepted the change", [&] { return s.at(1).processor->is_changing_members(); });
+  s.stop(2);
+  s.wipe(2);
+  s.start(2);
+  s.expect_members(1, 2);
+  s.expect_to_survive(2);
+}
+
+SCRIPT("the status advises a recovery if the only voter of a proposed change is wiped", .voters = 1) {
+  start_voter_and_observer(s);
+  s.hold(2, 1);
+  s.request_members(2);
+  s.expect("the leader has proposed the change", [&] { return !s.at(1).zab->members().former.empty(); });
+  s.stop(2);
+  s.wipe(2);
+  s.release(2, 1);
+  s.start(2);
+  s.expect_no_service({1, 2});
+  s.expect_remedy(1, "no-quorum", "troupe recover");
+  s.expect_remedy(2, "no-quorum", "troupe recover");
+}

@@ -70,6 +70,8 @@ class script {
   /// Another program leaves only so much free space to these nodes, until `free_disks`.
   void fill_disks(const node_list&, std::uint64_t free_bytes = 0);
   void free_disks(const node_list&);
+  /// The node's disk answers nothing for so long. The step does not wait.
+  void stall_disk(node_id id, std::int64_t ms) { nodes_.stall(id, ms); }
 
   // ---- data directories. Only `snapshot` works on a running node.
   void wipe(const node_list&);
@@ -102,6 +104,8 @@ class script {
   void remove_members(const node_list&);
   void record_address(node_id);  ///< `troupe member address`, with the node's present address
   void transfer_leadership(node_id);
+  /// Unlike the others, this sends one `reconfig` with these voters as the only members, and does not wait for its outcome.
+  void request_members(const node_list& voters);
 
   // ---- clients (clients.cpp)
   /// Creates the znode through this node, in a session of its own.
