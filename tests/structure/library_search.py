@@ -70,8 +70,8 @@ class LibrarySearch(unittest.TestCase):
             self.assertEqual("is not version 0.17" in printed, version != 1706, printed)
 
     def test_warnings_of_another_compiler_are_errors_only_in_ci_and_checks(self):
-        known = ["ENV{CI}", "CMAKE_CXX_COMPILER_ID GNU", "CMAKE_CXX_COMPILER_VERSION 12.2.0", "CMAKE_SYSTEM_PROCESSOR x86_64", "CMAKE_UNITY_BUILD ON"]
-        newer = "CMAKE_CXX_COMPILER_VERSION 14.2.0"
+        known = ["ENV{CI}", "CMAKE_CXX_COMPILER_ID GNU", "CMAKE_CXX_COMPILER_VERSION 16.2.0", "CMAKE_SYSTEM_PROCESSOR x86_64", "CMAKE_UNITY_BUILD ON"]
+        newer = "CMAKE_CXX_COMPILER_VERSION 17.1.0"
         for expected, *settings in (["ON"], ["OFF", newer], ["OFF", "CMAKE_SYSTEM_PROCESSOR aarch64"], ["OFF", "CMAKE_CXX_FLAGS -Wshadow"],
                                     ["ON", newer, "ENV{CI} true"], ["ON", newer, "CMAKE_BUILD_TYPE Check"],
                                     ["OFF", "ENV{CI} true", "PROJECT_IS_TOP_LEVEL OFF"]):

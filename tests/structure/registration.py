@@ -9,7 +9,7 @@ ROOT = TESTS.parent
 # Programs that are not tests, and folders whose own runner finds their files.
 NOT_TESTS = ("ensemble/screenshots.py", "migration/pause_of_writes.py", "upgrade/make_data.py", "upgrade/make_ensemble.py", "bench/", "support/",
              "applications/scenarios/", "applications/programs/")
-RUNNERS = ("dev", ".ci/run", "packaging/release.sh")
+RUNNERS = ("dev", ".ci/run", ".ci/linters.sh", "packaging/release.sh")
 
 
 def text_of(files):
