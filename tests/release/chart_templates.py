@@ -14,7 +14,7 @@ from artifacts import BUILD, VERSION, run
 
 HELM = shutil.which(BUILD / "helm/bin/helm") or shutil.which("helm")
 CHART = harness.SOURCE / "packaging/helm"
-RELEASE = "2bb78a7a"
+RELEASE = "55266e3e"
 ON = {"enabled": True}
 EVERYTHING = {
     "replicaCount": 5, "podAntiAffinityPreset": "hard", "zoneSpreadPreset": "hard", "actorPort": ON, "logLevel": "ERROR",
