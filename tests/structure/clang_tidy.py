@@ -1,15 +1,13 @@
 #!/usr/bin/env -S python3 -B
 """Runs clang-tidy with the compile commands of a build; ./dev tidy calls it. Exit code 1 if there is a finding.
 
-Most of the time goes into the headers of CAF, Cap'n Proto and the standard library, so the sources of a directory are checked as one
-batch, which is also how `./dev check` compiles them. A batch without findings is remembered by the content of all that it includes,
-outside the clone."""
+Most of the time goes into the headers of CAF, Cap'n Proto and the standard library, so the chosen sources of one compilation are
+checked together. A batch without findings is remembered by the content of all that it includes, outside the clone."""
 import argparse
 import concurrent.futures
 import dataclasses
 import functools
 import hashlib
-import itertools
 import json
 import os
 import pathlib
@@ -82,26 +80,29 @@ def flags_of(command):
 
 
 def batches_of(build):
+    """One for each source. Those of one compilation have the same `file`."""
     for command in json.loads((build / "compile_commands.json").read_text()):
         file = pathlib.Path(command["file"])
         paths = map(pathlib.Path, OWN_INCLUDE.findall(file.read_text())) if file.parent.name == "Unity" else [file]
         sources = [str(path.relative_to(ROOT)) for path in paths
                    if path.suffix == ".cpp" and path.is_relative_to(ROOT) and not path.is_relative_to(build)]
-        for directory, group in itertools.groupby(sorted(sources, key=os.path.dirname), os.path.dirname):
-            group = list(group)
-            name = hashlib.sha256(f"{command['output'].removeprefix(str(build))} {directory}".encode()).hexdigest()[:16]
-            yield Batch(build / "tidy" / f"{name}.cpp", flags_of(command), group, inputs_of(group))
+        name = hashlib.sha256(command["output"].removeprefix(str(build)).encode()).hexdigest()[:16]
+        for source in sources:
+            yield Batch(build / "tidy" / f"{name}.cpp", flags_of(command), [source], inputs_of([source]))
 
 
-def choose(batches, wanted):
-    """Batches that cover the wanted files, and the files that no batch covers. A header is checked with a batch that includes it."""
-    chosen, left = [], set(wanted)
+def choose(singles, wanted):
+    """Batches that cover the wanted files, and the files that no batch covers. A header is checked with a source that includes it."""
+    chosen, left = {}, set(wanted)
     for name in sorted(wanted, key=lambda name: (name.endswith(".hpp"), name)):
-        candidates = [batch for batch in batches if name in batch.inputs]
+        candidates = [single for single in singles if name in single.inputs]
         if name in left and candidates:
-            chosen.append(min(candidates, key=lambda batch: len(batch.inputs)))
-            left -= chosen[-1].inputs
-    return chosen, left
+            single = min(candidates, key=lambda single: (single.file not in chosen, len(single.inputs)))
+            batch = chosen.setdefault(single.file, Batch(single.file, single.flags, [], set()))
+            batch.sources = sorted(batch.sources + single.sources)
+            batch.inputs |= single.inputs
+            left -= single.inputs
+    return list(chosen.values()), left
 
 
 def check(batch, wanted, build, version, gcc_install_dir):

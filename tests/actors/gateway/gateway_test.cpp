@@ -402,7 +402,7 @@ TEST_CASE("who sent a paced piece hears of it when the client has taken it, and 
   constexpr std::size_t size = 30'000'000;  // no socket buffer holds it
   auto request = frame("paced " + std::to_string(size));
   c.send(request);
-  auto length = c.read(4);
+  c.read(4);
   other.send(frame("ask"));
   CHECK(other.read(7) == frame("ask"));
   {
