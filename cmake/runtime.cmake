@@ -4,8 +4,11 @@ block()
   foreach(name libstdc++.so.6 libgcc_s.so.1)
     find_file(original_${name} ${name} PATHS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES} NO_DEFAULT_PATH NO_CACHE REQUIRED)
     set(copy ${PROJECT_BINARY_DIR}/lib/troupe/${name})
+    # A compiler's libraries may search relative to its own layout. In ours, such a path would lead outside the installation.
+    file(CONFIGURE OUTPUT remove_rpath_${name}.cmake CONTENT "file(RPATH_REMOVE FILE [[${copy}]])\n")
     add_custom_command(OUTPUT ${copy} DEPENDS ${original_${name}} COMMENT "Private copy of ${name}"
-      COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${copy} ${original_${name}})
+      COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${copy} ${original_${name}}
+      COMMAND ${CMAKE_COMMAND} -P remove_rpath_${name}.cmake)
     list(APPEND private_libraries ${copy})
   endforeach()
   add_custom_target(troupe_private_libraries DEPENDS ${private_libraries})
@@ -30,12 +33,12 @@ function(troupe_use_private_libraries name)
   get_target_property(link_directory ${name} RUNTIME_OUTPUT_DIRECTORY)
   file(RELATIVE_PATH program ${link_directory} ${PROJECT_BINARY_DIR}/bin/${name})
   file(MAKE_DIRECTORY ${link_directory})
-  file(CREATE_LINK ${program} ${link_directory}/${name} SYMBOLIC)
+  add_custom_target(${name}_link COMMAND ${CMAKE_COMMAND} -E create_symlink ${program} ${link_directory}/${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin INSTALL_RPATH "$ORIGIN/../lib/troupe")
   if(TROUPE_SANITIZE)  # GCC's sanitizers are shared libraries too.
     set_property(TARGET ${name} APPEND PROPERTY INSTALL_RPATH ${troupe_compiler_directories})
   endif()
   # The older RPATH would take precedence over LD_LIBRARY_PATH, and over the --library-path of packaging/bundle/launcher.
   target_link_options(${name} PRIVATE LINKER:--enable-new-dtags)
-  add_dependencies(${name} troupe_private_libraries)
+  add_dependencies(${name} ${name}_link troupe_private_libraries)
 endfunction()

@@ -164,7 +164,8 @@ set(arguments_blocked_look_up $<TARGET_FILE:silent_name_server>)
 set(arguments_other_lmdb $<TARGET_FILE:lmdb_1_0>)
 set(arguments_surroundings $<TARGET_FILE:silent_name_server> $<TARGET_FILE:full_kernel>)
 # Sanitizers also multiply the memory, and print their own crash reports.
-troupe_python_tests(tools tools NOT_SANITIZED blocked_look_up surroundings recovery_memory revocation_memory command_memory crash_message blocked_stderr other_lmdb)
+troupe_python_tests(tools tools NOT_SANITIZED blocked_look_up surroundings recovery_memory revocation_memory command_memory crash_message blocked_stderr other_lmdb
+  private_libraries)
 troupe_test_needs(tools/command_line troupe-simulate)
 troupe_test_needs(tools/every_subcommand troupe-simulate)
 set_tests_properties(tools/backups PROPERTIES COST 100)  # ctest starts the tests with the highest cost first
