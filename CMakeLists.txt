@@ -1,7 +1,6 @@
-string(CONCAT how_to_get_tools "The script packaging/install-toolchain installs GCC 16 and CMake 4.4 into a directory of your choice. "
-                               "`docker compose up --build` builds Troupe in a container, and needs neither.")
 if(CMAKE_VERSION VERSION_LESS 4.4)
-  message(FATAL_ERROR "Troupe needs CMake 4.4 or later, but this is CMake ${CMAKE_VERSION}. ${how_to_get_tools}")
+  message(FATAL_ERROR "Troupe needs CMake 4.4 or later, but this is CMake ${CMAKE_VERSION}. The script packaging/install-toolchain in "
+                      "Troupe's sources installs it. `docker compose up --build` builds Troupe in a container instead.")
 endif()
 cmake_minimum_required(VERSION 4.4)
 project(troupe VERSION 0.12.0 LANGUAGES CXX)

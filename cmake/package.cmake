@@ -64,6 +64,7 @@ configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/troupeConfig.cmake.in 
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/troupeConfig.cmake ${PROJECT_BINARY_DIR}/troupeConfigVersion.cmake
               ${PROJECT_SOURCE_DIR}/cmake/caf.cmake ${PROJECT_SOURCE_DIR}/cmake/capnp.cmake ${PROJECT_SOURCE_DIR}/cmake/plugin.cmake
+              ${PROJECT_SOURCE_DIR}/cmake/required_compiler.cmake
         DESTINATION ${package_dir} COMPONENT dev)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/cmake/capnp-0.9 DESTINATION ${package_dir} COMPONENT dev)
 install(DIRECTORY ${package_include}/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT dev)

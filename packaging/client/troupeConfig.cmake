@@ -1,4 +1,5 @@
 # find_package(troupe) for the client archive. The targets have the same names as in a full installation.
+include("${CMAKE_CURRENT_LIST_DIR}/required_compiler.cmake")
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_dependency(OpenSSL 3)
