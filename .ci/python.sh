@@ -21,7 +21,7 @@ make_venv() {
   # A link to the interpreter may lie in a home directory, which the other users of some tests cannot enter.
   if ! python=$("python$version" -c 'import os, sys; print(os.path.realpath(sys.executable))' 2> /dev/null); then
     echo "This command needs Python $version, but PATH has no python$version that runs." >&2
-    echo "Install it from https://www.python.org/downloads/, or with 'uv python install $version', and put it in PATH." >&2
+    echo "packaging/install-toolchain DIRECTORY installs it with micromamba. Then put DIRECTORY/bin first in PATH." >&2
     return 1
   fi
   install_packages libkrb5-dev || return  # The package kerberos is compiled from source.

@@ -35,7 +35,7 @@ offered_version() { LC_ALL=C apt-cache policy "$1" | sed -nE 's/^ *Candidate: ([
 # is_at_least MINIMUM VERSION
 is_at_least() { printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; }
 
-# Exits unless PATH has the compiler and the CMake that Troupe needs. Debian has neither.
+# Exits unless PATH has the compiler and the CMake that Troupe needs. Debian's are too old.
 require_compiler() {
   local found problems=
   found=$("${CXX:-g++}" -dumpversion 2> /dev/null || true)
@@ -47,8 +47,8 @@ require_compiler() {
 Troupe needs these tools, which are missing or too old:
 ${problems}These commands install them from conda-forge, with micromamba (https://mamba.readthedocs.io):
 
-  packaging/install-toolchain ~/troupe-toolchain
-  export PATH=~/troupe-toolchain/bin:\$PATH
+  packaging/install-toolchain ~/toolchain
+  export PATH=~/toolchain/bin:\$PATH
 TEXT
   exit 2
 }

@@ -70,7 +70,7 @@ void leader::give_up_handing_over(std::int64_t now_ms) {
 /// the log, no leader can be elected without a quorum of those voters.
 bool leader::begins_change_without_quorum(const commit::prepared& next) const {
   if (next.origin != 0)
-    return false;  // Such a record answers no client, so the writes of clients need not be read here.
+    return false;  // The record of a membership change has no origin, so the writes of clients need not be decoded.
   const auto record = members::read_members({assigned_ + 1, next.txn});
   if (!record || record->end.empty()) return false;
   const auto& instances = record->members.identity.instances;
