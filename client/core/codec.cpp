@@ -16,6 +16,7 @@ namespace {
 
 const zk::acl_list& or_acl_of_parent(const zk::acl_list& acl) {
   static const auto of_parent = parent_acl_request();
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the argument of each caller outlives the result.
   return acl.empty() ? of_parent : acl;
 }
 
