@@ -1,4 +1,3 @@
 find_package(ZLIB REQUIRED)
 find_library(SNAPPY snappy REQUIRED)
-troupe_compile_caf_folder()
 troupe_add_layer(migration HEADERS pure COLD "^migration/operations/" LINK troupe_persistence troupe_zkclient ZLIB::ZLIB ${SNAPPY})
