@@ -10,6 +10,8 @@ endif()
 
 set(troupe_skip_library_headers)  # the option that keeps sanitizers out of the headers of CAF and nlohmann/json
 if(TROUPE_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  # This check moves local variables to the heap, and Cap'n Proto aborts unless its ExceptionCallback lies on the stack.
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fsanitize-address-use-after-return=never>)
   set(lists ${PROJECT_SOURCE_DIR}/tests/fuzz)
   set(troupe_skip_library_headers -fsanitize-ignorelist=${lists}/not_sanitized.txt)
   if(TROUPE_FUZZ)
