@@ -22,7 +22,7 @@ inline constexpr level_t first_level = 1;
 /// Every peer knows this level, so its formats are written whatever the level of the tree is.
 inline constexpr level_t base_level = 8;
 /// The highest level of this release.
-inline constexpr level_t known_level = 9;
+inline constexpr level_t known_level = 10;
 /// From this level on, a block of the journal may be written before the previous one is durable (persistence/log/journal.hpp).
 /// The journal is not described in schema/*.capnp, so it has no line in `level_table`.
 inline constexpr level_t overlapping_syncs_level = 9;
