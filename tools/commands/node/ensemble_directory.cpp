@@ -60,7 +60,7 @@ int actor_port(const ensemble_plan& plan, int id) {
   return *plan.actor_base_port == 0 ? 0 : *plan.actor_base_port + id - 1;
 }
 
-int http_port(const ensemble_plan& plan, int id) {
+int planned_http_port(const ensemble_plan& plan, int id) {
   if (!plan.http_base_port) return port_at(http_port_distance, plan, id);
   return *plan.http_base_port == 0 ? 0 : *plan.http_base_port + id - 1;
 }
@@ -83,7 +83,7 @@ std::string node_conf(const ensemble_plan& plan, int id) {
   add_unless_set("client-address = \"127.0.0.1\"");
   text += port_prefix + "client-port = " + std::to_string(plan.base_port + id - 1) + "\n";
   text += port_prefix + "actor-port = " + std::to_string(actor_port(plan, id)) + "\n";
-  text += "http-port = " + std::to_string(http_port(plan, id)) + "\n";
+  text += "http-port = " + std::to_string(planned_http_port(plan, id)) + "\n";
   text += "members = [\n";
   for (int i = 1; i <= plan.nodes; ++i)
     text += "  {id = " + std::to_string(i) + ", address = \"127.0.0.1:" + std::to_string(peer_port(plan, i)) + "\"},\n";
