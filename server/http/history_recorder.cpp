@@ -54,7 +54,10 @@ json history_recorder::to_json(const std::string& range) const {
   json elections = json::array();
   for (const auto& one : all_elections) {
     if (one.at_ms < series.first_ms) continue;
-    elections.push_back({{"at_ms", one.at_ms + to_wall_ms}, {"leader", one.leader}, {"epoch", one.epoch}});
+    elections.push_back({{"at_ms", one.at_ms + to_wall_ms},
+                         {"leader", one.leader},
+                         {"epoch", one.epoch},
+                         {"is_same_epoch", one.is_same_epoch}});
   }
   const auto& chosen = metric_history::ranges[index];
   return {{"range", chosen.name},      {"first_ms", series.first_ms + to_wall_ms},

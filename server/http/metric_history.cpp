@@ -107,12 +107,20 @@ metric_history::sample metric_history::sample_of(const status::node_report& repo
 
 void metric_history::note_leader(std::int64_t now_ms, const status::ensemble_view& view) {
   const auto leader = view.leader();
-  const auto* report = view.report_of(leader);
-  const auto* own = view.report_of(view.self);
-  if (report == nullptr) report = own;  // the leader's release sends no reports
-  const epoch_t epoch = leader != 0 && report != nullptr ? report->epoch : 0;
+  // The leader's own report may not have arrived yet, and a node that is joining still reports its old epoch.
+  epoch_t epoch = 0;
+  for (const auto& node : view.nodes) {
+    if (!node.report) continue;
+    if (leader == 0 && last_led_epoch_ == 0) candidates_.insert(node.id);
+    if (leader != 0 && node.report->has_leader() && node.report->leader == leader)
+      epoch = std::max(epoch, node.report->epoch);
+  }
   if (leader == current_.leader && epoch == current_.epoch) return;
-  current_ = {now_ms, leader, epoch};
+  const bool is_witnessed = last_led_epoch_ != 0 || candidates_.contains(leader);
+  current_ = {
+      .at_ms = now_ms, .leader = leader, .epoch = epoch, .is_same_epoch = leader != 0 && epoch <= last_led_epoch_};
+  last_led_epoch_ = std::max(last_led_epoch_, epoch);
+  if (!is_witnessed) return;
   if (elections_.size() == max_elections) elections_.pop_front();
   elections_.push_back(current_);
 }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "cluster/status/ensemble_status.hpp"
@@ -48,6 +49,7 @@ class metric_history {
     std::int64_t at_ms = 0;
     node_id leader = 0;  ///< 0: the leader was lost
     epoch_t epoch = 0;
+    bool is_same_epoch = false;  ///< there was no election: this node has found the leader again that it had lost
   };
 
   /// The mean of each metric during one step. NaN: no value is known.
@@ -101,6 +103,9 @@ class metric_history {
   std::map<node_id, node_history> nodes_;
   std::deque<election> elections_;
   election current_;
+  epoch_t last_led_epoch_ = 0;  ///< 0: no leader has been seen yet
+  /// The nodes that were seen before any leader was. The first leader that is not among them may have led for months.
+  std::set<node_id> candidates_;
 };
 
 }  // namespace troupe::http

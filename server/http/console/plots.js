@@ -30,9 +30,14 @@ const colorName = (id) => "node-" + ((id - 1) % node_colors);
 export const nodeLabel = (id) =>
   make("span", { class: "node-label" }, make("i", { style: { background: `var(--${colorName(id)})` } }), `Node ${id}`);
 
+function leaderMarkOf({ at_ms, leader, epoch, is_same_epoch }) {
+  if (!leader) return { at_ms, kind: "outage", text: "Leader lost" };
+  if (is_same_epoch) return { at_ms, kind: "outage", text: `Leader found again, without an election: node ${leader}` };
+  return { at_ms, kind: "election", text: `Node ${leader} leads epoch ${epoch}` };
+}
+
 function marksOf(history, backups) {
-  const elections = history.elections.map(({ at_ms, leader, epoch }) => (leader
-    ? { at_ms, kind: "election", text: `Node ${leader} leads epoch ${epoch}` } : { at_ms, kind: "outage", text: "Leader lost" }));
+  const elections = history.elections.map(leaderMarkOf);
   const bases = (backups.bases ?? []).map(({ taken_ms }) => ({ at_ms: taken_ms, kind: "backup", text: "Base backup" }));
   return [...elections, ...bases].filter(({ at_ms }) => at_ms >= history.first_ms).sort((a, b) => a.at_ms - b.at_ms);
 }
@@ -185,7 +190,8 @@ export class Plots {
     const marks = marksOf(history, backups);
     const key = (kind, text) => make("span", {}, make("i", { class: "mark " + kind }), text);
     update(this.problem);
-    update(this.legend, ...history.nodes.map(({ id }) => nodeLabel(id)), key("election", "Election"), key("outage", "Leader lost"), key("backup", "Base backup"));
+    update(this.legend, ...history.nodes.map(({ id }) => nodeLabel(id)), key("election", "Election"), key("outage", "Leader lost or found"),
+      key("backup", "Base backup"));
     update(this.marks, ...marks.map(({ at_ms, text }) => make("li", {}, make("time", {}, moment(at_ms)), make("span", {}, text))));
     for (const plot of this.plots) plot.draw(history, marks);
   }

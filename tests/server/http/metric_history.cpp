@@ -148,5 +148,29 @@ TEST_CASE_FIXTURE(recorded_ensemble, "each election and each loss of the leader 
   CHECK(history.elections().back().epoch == 300);
 }
 
+TEST_CASE_FIXTURE(recorded_ensemble, "a leader that leads already, or is found again, is not marked as elected") {
+  const auto lead = [&](epoch_t epoch) {
+    report(2).role = status::node_role::leader;
+    report(2).leader = 2;
+    report(2).epoch = epoch;
+    run(2);
+  };
+  const auto disconnect = [&] {
+    view.nodes[1].report.reset();
+    run(2);
+    view.nodes[1].report.emplace().id = 2;
+  };
+  disconnect();
+  lead(7);
+  CHECK(history.elections().empty());
+  disconnect();
+  lead(7);
+  lead(8);
+  REQUIRE(history.elections().size() == 3);
+  CHECK(history.elections()[0].leader == 0);
+  CHECK(history.elections()[1].is_same_epoch);
+  CHECK_FALSE(history.elections()[2].is_same_epoch);
+}
+
 }  // namespace
 }  // namespace troupe::http
