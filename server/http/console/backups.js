@@ -1,6 +1,6 @@
 // What can be restored: a timeline with base backups, gaps and restore tests, and the command for a point in time.
 import { badge, card, choice, code, command, complaint, empty, field, heading, make, notice, refresher, remark, table, tile, update } from "./dom.js";
-import { duration, localTime, moment, shellWord, size, timeTicks } from "./format.js";
+import { duration, exactMoment, localTime, moment, shellWord, size, timeTicks } from "./format.js";
 import { latest, read } from "./api.js";
 
 const periods = [[3600000, "1 hour"], [86400000, "1 day"], [Infinity, "All"]];
@@ -38,13 +38,17 @@ function timelineOf(backups, stretches, period_ms, pick) {
   const point = (kind, at_ms, label) => at_ms >= first_ms && item("point " + kind, `${moment(at_ms)}: ${label}`, { left: percent(share(at_ms)) });
   const bar = ({ kind, from_ms, to_ms }) => to_ms >= first_ms && item("stretch " + kind.replace(" ", "-"),
     `${kinds[kind][0]}: ${moment(from_ms)} to ${moment(to_ms)}`, { left: percent(share(from_ms)), width: percent(share(to_ms) - share(from_ms)) });
-  const click = ({ currentTarget, clientX }) => {
+  const bars = stretches.map(bar);
+  const click = ({ currentTarget, target, clientX }) => {
     const box = currentTarget.getBoundingClientRect();
-    pick(first_ms + ((clientX - box.left) / box.width) * (now_ms - first_ms));
+    const at_ms = first_ms + ((clientX - box.left) / box.width) * (now_ms - first_ms);
+    // A short range is drawn wider than it is.
+    const { from_ms = at_ms, to_ms = at_ms } = stretches[bars.indexOf(target)] ?? {};
+    pick(Math.min(Math.max(at_ms, from_ms), to_ms));
   };
   const ticks = timeTicks(first_ms, now_ms, Math.max(4, Math.min(innerWidth, 1300) / 130));
   return make("div", { class: "timeline" },
-    make("span", {}, "Restorable"), make("div", { class: "lane stretches", click }, ...stretches.map(bar)),
+    make("span", {}, "Restorable"), make("div", { class: "lane stretches", click }, ...bars),
     make("span", {}, "Base backups"), make("div", { class: "lane" }, ...bases.map((base) => point("base", base.taken_ms, `base backup, ${size(base.bytes)}`))),
     make("span", {}, "Restore tests"), make("div", { class: "lane" }, ...tests.map((test) => point(test.result, test.at_ms, `restore test ${test.result}`))),
     make("span"), make("div", { class: "axis" }, ...ticks.map(({ value, label }) => make("span", { style: { left: percent(share(value)) } }, label))));
@@ -76,10 +80,12 @@ function listsOf({ bases, tests }, stretches) {
   ];
 }
 
-function restoreOf({ has_leader }, stretches, at_ms) {
+// The page shows and takes whole seconds, so `second_ms` counts as within a range that begins during that second.
+function restoreOf({ has_leader }, stretches, second_ms) {
   const restore = `troupe restore ${configOption()} --into=NEW-DATA-DIR`;
-  if (Number.isNaN(at_ms)) return [remark("Without a time, this restores the latest state:"), command(restore)];
-  const range = stretches.find(({ kind, from_ms, to_ms }) => kind === "restorable" && from_ms <= at_ms && at_ms <= to_ms);
+  if (Number.isNaN(second_ms)) return [remark("Without a time, this restores the latest state:"), command(restore)];
+  const range = stretches.find(({ kind, from_ms, to_ms }) => kind === "restorable" && from_ms < second_ms + 1000 && second_ms <= to_ms);
+  const at_ms = Math.max(second_ms, range?.from_ms ?? second_ms);
   const toTime = command(`${restore} --to-time=${new Date(at_ms).toISOString()}`);
   if (!range && !has_leader && stretches.every(({ kind, to_ms }) => kind !== "restorable" || to_ms < at_ms)) {
     return [notice("warning", `This node does not know whether the backups reach ${moment(at_ms)}.`),
@@ -87,7 +93,7 @@ function restoreOf({ has_leader }, stretches, at_ms) {
   }
   if (!range) return [notice("warning", `${moment(at_ms)} is not within a restorable range.`)];
   // The page knows less than the repository, so the command names the time, and never the last zxid that the page knows.
-  return [remark(`This restores the state of ${moment(at_ms)} into a new data directory:`), toTime];
+  return [remark(`This restores the state of ${exactMoment(at_ms)} into a new data directory:`), toTime];
 }
 
 const notConfigured = () => card("Backups are not configured",
@@ -98,8 +104,13 @@ export function showBackups(main) {
   let backups = null;
   let period_ms = Infinity;
   const [problem, tiles, timeline, restore, lists] = [{}, { class: "tiles" }, {}, { id: "restore" }, { class: "stack" }].map((given) => make("div", given));
-  const time = make("input", { type: "datetime-local", step: 1, input: () => draw() });
+  let chosen_ms = NaN; // The field has no offset, so it cannot hold a time in the hour that repeats when summer time ends.
+  const time = make("input", { type: "datetime-local", step: 1, input: () => {
+    chosen_ms = new Date(time.value).getTime();
+    draw();
+  } });
   const pick = (at_ms) => {
+    chosen_ms = Math.floor(at_ms / 1000) * 1000;
     time.value = localTime(at_ms).slice(0, 19);
     draw();
   };
@@ -107,7 +118,7 @@ export function showBackups(main) {
     const stretches = stretchesOf(backups);
     update(tiles, ...tilesOf(backups));
     update(timeline, timelineOf(backups, stretches, period_ms, pick));
-    update(restore, ...restoreOf(backups, stretches, new Date(time.value).getTime()));
+    update(restore, ...restoreOf(backups, stretches, chosen_ms));
     update(lists, ...listsOf(backups, stretches));
   };
   const picker = choice("Period", periods, period_ms, (chosen) => {

@@ -18,8 +18,24 @@ export function make(tag, attributes = {}, ...children) {
 
 const focusable = "a, button, summary, [tabindex]";
 
+// A click is lost if its element is replaced between the press and the release, so such an update waits for the release.
+let pressed = null;
+const postponed = new Map(); // place -> its next children
+addEventListener("pointerdown", ({ button, target }) => (pressed = button === 0 ? target : null), true);
+for (const release of ["pointerup", "pointercancel", "contextmenu"]) {
+  addEventListener(release, () => {
+    pressed = null;
+    setTimeout(() => [...postponed].forEach(([place, children]) => update(place, ...children))); // after the click
+  }, true);
+}
+
 // For content that is polled. Unchanged content stays in place with its selection. The focus and open details keep their positions.
 export function update(place, ...children) {
+  if (place.contains(pressed)) {
+    postponed.set(place, children);
+    return;
+  }
+  postponed.delete(place);
   const holder = make("div", {}, ...children);
   const opened = [...place.querySelectorAll("details")].map((details) => details.open);
   holder.querySelectorAll("details").forEach((details, i) => (details.open = opened[i] ?? details.open));
