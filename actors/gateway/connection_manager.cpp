@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include "actors/gateway/client_origin.hpp"
 #include "base/work.hpp"
 
 namespace troupe::gateway {
@@ -25,8 +26,8 @@ void record_disconnect(const connection& conn, recent_events& events) {
   constexpr std::size_t notable_bytes = 64 << 10;  // less may be a last reply in flight
   const char* default_reason =
       conn.stats.last_op == zk::op::close_session ? "its client closed the session" : "closed by the node";
-  auto text = fmt::format("lost its connection from {}:{}: {}", conn.peer.address, conn.peer.port,
-                          conn.end.empty() ? default_reason : conn.end);
+  auto text =
+      fmt::format("lost its connection from {}: {}", origin_of(conn), conn.end.empty() ? default_reason : conn.end);
   const bool did_not_read = conn.unsent() >= notable_bytes;
   if (did_not_read) text += fmt::format("; its client had not read {} KiB of replies", conn.unsent() >> 10);
   const auto kind = did_not_read || conn.refused ? recent_event::kind::mishap : recent_event::kind::session;
@@ -186,8 +187,8 @@ void connection_manager::record_refusal(connection& conn, const std::string& rea
   conn.end = reason;
   conn.refused = true;
   if (port_.may_log_refusal())
-    spdlog::warn(fmt::format("{}: closed {}:{} (session {:#x}): {}", port_.opts.port_name(), conn.peer.address,
-                             conn.peer.port, conn.session, reason));
+    spdlog::warn(fmt::format("{}: closed {} (session {:#x}): {}", port_.opts.port_name(), origin_of(conn), conn.session,
+                             reason));
 }
 
 /// After this the commit actor gets nothing more from the connection, and its outstanding requests no longer count.

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/gateway/client_origin.hpp"
 #include "actors/gateway/slow_request.hpp"
 #include "cluster/commit/operation_table.hpp"
 
@@ -90,10 +91,9 @@ void request_tracker::record_slow(const connection& conn, const unanswered_reque
   const bool may_log = slow_log_.is_due(port_.loop.now_ms());
   if (may_log) slow_since_logged_ = 0;
   if (++slow_since_logged_ > max_slow_events) return;
-  auto text =
-      fmt::format("{} (operation {}) of {}:{} (session {:#x}) was answered after {} ms", commit::about(request.op).word,
-                  static_cast<std::int32_t>(request.op), conn.peer.address, conn.peer.port,
-                  static_cast<std::uint64_t>(conn.session), (now_us - request.arrived_us) / 1000);
+  auto text = fmt::format("{} (operation {}) of {} (session {:#x}) was answered after {} ms",
+                          commit::about(request.op).word, static_cast<std::int32_t>(request.op), origin_of(conn),
+                          static_cast<std::uint64_t>(conn.session), (now_us - request.arrived_us) / 1000);
   if (zxid != 0 && is_update(request.op)) {
     const auto stages = stages_of(zxid, request.arrived_us, now_us, port_.stats.written, port_.stats.committed);
     text += fmt::format(", zxid {:#x}{}{}", zxid, stages.empty() ? "" : ": ", stages);
@@ -107,7 +107,7 @@ void request_tracker::on_connect_response(connection& conn, jute::reader& respon
   conn.timeout_ms = response.i32();
   conn.session = response.i64();
   if (conn.asked_session != 0) ++port_.stats.reconnects;
-  const auto from = fmt::format("{}:{}", conn.peer.address, conn.peer.port);
+  const auto from = origin_of(conn);
   auto& events = port_.stats.events;
   if (conn.timeout_ms > 0) {
     const char* verb = conn.asked_session != 0 ? "reconnected" : "began";

@@ -105,6 +105,8 @@ json clients_of(const console_context& c) {
       auto& entry = connections.emplace_back(admin::connection_json(conn));
       if (conn.session != 0) entry["session_id"] = to_hex(conn.session);
       entry["throttled"] = conn.throttled;
+      // A connection within the node has no port.
+      if (conn.port == 0) entry["through"] = gateway.actor() == c.gateway.actor() ? "http" : "actor";
     }
   }
   return {{"connections", std::move(connections)}};

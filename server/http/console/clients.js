@@ -2,7 +2,7 @@
 import { badge, button, card, code, empty, heading, later, make, refresher, remark, sessionLink, table, update, withBar } from "./dom.js";
 import { count, counted, parentOf, size, treeLink } from "./format.js";
 import { consoleOf, latest, read } from "./api.js";
-import { connectionList, ownerList } from "./connections.js";
+import { addressOf, connectionList, ownerList } from "./connections.js";
 
 const pathLink = (path) => make("a", { class: "mono", href: treeLink(path) }, path);
 
@@ -32,7 +32,7 @@ function limitsText({ requests, bytes, watches, connections }) {
 async function throttled({ tenants = [], superuser }) {
   const { throttled_connections, throttled_requests_total } = latest.overview.numbers;
   const waiting = throttled_connections ? (await read("connections")).connections.filter((one) => one.throttled) : [];
-  const rows = waiting.slice(0, 20).map((one) => [code(one.remote_socket_address), sessionLink(one.session_id), count(one.outstanding_requests)]);
+  const rows = waiting.slice(0, 20).map((one) => [addressOf(one), sessionLink(one.session_id), count(one.outstanding_requests)]);
   const limits = tenants.map((one) => [code(one.tenant), limitsText(one.limits), count(one.connections), count(one.delayed_requests)]);
   return [rows.length ? table(["Address", "Session", "#Waiting"], rows, { class: "wide" }) : empty("No connection is throttled."),
     limits.length > 0 && table(["Tenant", "Limits", "#Connections", "#Delayed"], limits),

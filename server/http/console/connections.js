@@ -11,13 +11,16 @@ const operations = { CREA: "create", DELE: "delete", EXIS: "exists", GETD: "getD
 const worst = (a, b) => b.unread_bytes - a.unread_bytes || b.throttled - a.throttled || b.outstanding_requests - a.outstanding_requests ||
   b.packets_received - a.packets_received;
 
-function addressOf({ remote_socket_address: address, throttled }) {
-  return make("span", {}, code(address.replace(/:0$/, "")), " ", address.endsWith(":0") && badge("Console"), throttled && badge("Throttled", "warning"));
+// `through` is set for a connection within the node, which has no port.
+export function addressOf({ remote_socket_address: address, through }) {
+  if (through === "actor") return badge("Custom actor");
+  return through ? make("span", {}, code(address.replace(/:0$/, "")), " ", badge("Console or HTTP API")) : code(address);
 }
 
 export function connectionTable(connections) {
   const rows = connections.map((c) => [
-    addressOf(c), c.session_id ? sessionLink(c.session_id) : unknown, operations[c.last_operation] ?? c.last_operation ?? unknown,
+    make("span", {}, addressOf(c), " ", c.throttled && badge("Throttled", "warning")),
+    c.session_id ? sessionLink(c.session_id) : unknown, operations[c.last_operation] ?? c.last_operation ?? unknown,
     count(c.packets_received), count(c.outstanding_requests), make("span", { class: c.unread_bytes > 0 && "graded critical" }, size(c.unread_bytes)),
     latency(c.max_latency), moment(c.established)]);
   return table(["Address", "Session", "Last operation", "#Requests", "#Outstanding", "#Unread replies", "#Max latency", "Connected"], rows, { class: "wide" });
