@@ -3,6 +3,7 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
+#include <format>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <string_view>
@@ -22,7 +23,9 @@
 #include "server/http/backups_json.hpp"
 #include "server/http/history_recorder.hpp"
 #include "server/http/node_query.hpp"
+#include "server/http/path_problem.hpp"
 #include "server/http/recent_changes.hpp"
+#include "server/http/request.hpp"
 #include "server/http/subtree_deletion.hpp"
 #include "server/http/subtree_reads.hpp"
 #include "server/http/top_json.hpp"
@@ -51,6 +54,10 @@ console_answer lack_of_identity(const std::string& why) {
   return answer_with({{"error", why}, {"needs_identity", true}}, 403);
 }
 
+console_answer invalid_path(const std::string& path, const std::string& problem) {
+  return failure(400, std::format("'{}' is not a valid path: {}", path, problem));
+}
+
 /// In the words of somebody who looks at a page.
 console_answer refusal(zk::err error, const std::string& path) {
   if (error == commit::not_authenticated)
@@ -73,10 +80,8 @@ console_answer refusal(zk::err error, const std::string& path) {
     case zk::err::no_children_for_ephemerals:
       return failure(409, "an ephemeral znode cannot have children");
     case zk::err::bad_arguments:
-      return failure(
-          400,
-          "'" + path +
-              "' is not a valid path here: a path begins with /, does not end with /, and has no empty name, . or ..");
+      if (const auto problem = path_problem(path); !problem.empty()) return invalid_path(path, problem);
+      return failure(400, path + " is reserved for the ensemble itself, so the console cannot make this change");
     case zk::err::invalid_acl:
       return failure(400,
                      "the ACL is not valid: it needs an entry, a digest id is user:hash, an ip id is an address or a "
@@ -88,6 +93,22 @@ console_answer refusal(zk::err error, const std::string& path) {
     default:
       return failure(502, "the node refused the request: " + zkclient::text_of(error));
   }
+}
+
+/// The parent decides whether a znode can be created or deleted, so these refusals name the parent.
+console_answer refusal_of_write(zk::op op, zk::err error, const std::string& path) {
+  const auto parent = tree::parent_of(path);
+  const bool creates = op == zk::op::create;
+  if (creates && error == zk::err::no_node)
+    return failure(404,
+                   std::format("there is no znode {}, which would be the parent of {}: create it first", parent, path));
+  if (creates && error == zk::err::no_children_for_ephemerals)
+    return failure(409, std::format("{} is ephemeral, so it cannot have children", parent));
+  if ((creates || op == zk::op::del) && error == zk::err::no_auth) {
+    return lack_of_identity(std::format("permission denied for {}: you lack the permission {} on its parent {}", path,
+                                        creates ? "Create" : "Delete", parent));
+  }
+  return refusal(error, path);
 }
 
 /// 64-bit numbers are text: a browser would round them.
@@ -134,21 +155,18 @@ std::optional<zk::acl_list> parse_acl(const std::string& text) {
   return acl;
 }
 
-const char* words_for(feed::change::kind what) {
+const char* words_for(past_change::kind what) {
   switch (what) {
-    case feed::change::kind::created:
+    case past_change::kind::created:
       return "created";
-    case feed::change::kind::deleted:
+    case past_change::kind::deleted:
       return "deleted";
-    case feed::change::kind::data_changed:
+    case past_change::kind::data_changed:
       return "changed";
-    case feed::change::kind::acl_changed:
+    case past_change::kind::acl_changed:
       return "ACL changed";
-    case feed::change::kind::session_opened:
-    case feed::change::kind::session_closed:
-      break;
   }
-  return "";
+  std::unreachable();
 }
 
 /// By the request type troupe.list, which costs what is taken, not what is there.
@@ -183,8 +201,8 @@ console_answer searched(own_client& client, const std::string& path, const std::
       {{"items", std::move(items)}, {"more", next != found.end()}, {"total", std::to_string(found.size())}});
 }
 
-console_answer outcome_of(zk::err error, const std::string& path) {
-  return error == zk::err::ok ? answer_with({{"done", true}}) : refusal(error, path);
+console_answer outcome_of(zk::op op, zk::err error, const std::string& path) {
+  return error == zk::err::ok ? answer_with({{"done", true}}) : refusal_of_write(op, error, path);
 }
 
 /// A znode that is created again begins with the same versions, so only `czxid` tells whether it is the one that the page shows.
@@ -193,15 +211,16 @@ console_answer change_znode(own_client& client, const std::string& path, std::op
   auto replaced = failure(409, path + " was deleted and created again by another client: refresh it");
   if (czxid && write.op != zk::op::set_acl) {
     const auto reply = call(client, requests::multi({check_czxid(path, *czxid), write}));
-    if (reply.value.error == zk::err::bad_version && reply.value.failed_part == 0) return replaced;
-    return outcome_of(reply.error != zk::err::ok ? reply.error : reply.value.error, path);
+    const auto error = reply.error != zk::err::ok ? reply.error : reply.value.error;
+    if (error == zk::err::ok || reply.value.failed_part != 0) return outcome_of(write.op, error, path);
+    return error == zk::err::bad_version ? replaced : refusal(error, path);
   }
   if (czxid) {  // A multi cannot hold setACL, so the leader makes the check just before it.
     const auto check = check_czxid(path, *czxid);
     const auto error = client.request(check.op, check.body).error;
     if (error != zk::err::ok) return error == zk::err::bad_version ? replaced : refusal(error, path);
   }
-  return outcome_of(client.request(write.op, write.body).error, path);
+  return outcome_of(write.op, client.request(write.op, write.body).error, path);
 }
 
 console_answer unknown_outcome() {
@@ -234,10 +253,11 @@ console_answer remove_subtree(signed_in& sessions, const identity& who, const zn
   }
   if (done.error == zk::err::ok) return answer_with({{"done", true}, {"deleted", done.deleted}});
   const bool is_overtaken = done.error == zk::err::bad_version || done.error == zk::err::not_empty;
-  auto refused = is_overtaken
-                     ? failure(409, done.failed_path +
-                                        " was created or changed by another client meanwhile: refresh, and try again")
-                     : refusal(done.error, done.failed_path);
+  auto refused =
+      is_overtaken
+          ? failure(409,
+                    done.failed_path + " was created or changed by another client meanwhile: refresh, and try again")
+          : refusal_of_write(done.failed_to_delete ? zk::op::del : zk::op::get_data, done.error, done.failed_path);
   auto answer = json::parse(refused.json);
   answer["deleted"] = done.deleted;
   return answer_with(answer, refused.status);
@@ -256,6 +276,7 @@ std::optional<console_answer> console_api::read(const console_request& request, 
   if (request.what == "connections") return answer_with(clients_of(context));
   if (request.what == "ephemerals") return answer_with(ephemerals_of(context, request.parameter("session")));
   if (request.what == "top") return top(request.who, context);
+  if (request.what == "session") return session(request);
   if (request.what == "watchers") return watchers(request, context);
   if (request.what == "children") return children(request);
   if (request.what == "znode") return znode(request);
@@ -268,7 +289,7 @@ std::optional<console_answer> console_api::read(const console_request& request, 
 }
 
 /// Those that begin with `prefix`, or have `containing` anywhere in their names; where there are too many names for that, it is a
-/// prefix too, and the answer says `beginning`.
+/// prefix too, and the answer says `beginning`. The list is at least as new as `pzxid`, by which the page notices that it is outdated.
 console_answer console_api::children(const console_request& request) {
   const auto path = request.parameter("path"), containing = request.parameter("containing");
   const auto limit =
@@ -276,23 +297,20 @@ console_answer console_api::children(const console_request& request) {
   const auto after = request.parameter("after");
   console_answer answer;
   sessions_->with(request.who, [&](own_client& client) {
-    if (containing.empty()) {
-      answer = listed(client, path, request.parameter("prefix"), after, limit);
-      return;
-    }
     const auto parent = call(client, requests::exists(path));
     if (parent.error != zk::err::ok) {
       answer = refusal(parent.error, path);
       return;
     }
-    if (parent.value.num_children <= most_searched) {
-      answer = searched(client, path, containing, after, limit);
-      return;
-    }
-    answer = listed(client, path, containing, after, limit);
+    const bool is_search = !containing.empty();
+    const bool is_too_wide = is_search && parent.value.num_children > most_searched;
+    answer = is_search && !is_too_wide
+                 ? searched(client, path, containing, after, limit)
+                 : listed(client, path, is_search ? containing : request.parameter("prefix"), after, limit);
     if (answer.status != 200) return;
     auto page = json::parse(answer.json);
-    page["beginning"] = true;
+    if (is_too_wide) page["beginning"] = true;
+    page["pzxid"] = to_hex(parent.value.pzxid);
     answer = answer_with(page);
   });
   return answer;
@@ -331,49 +349,62 @@ console_answer console_api::znode(const console_request& request) {
   return answer_with(answer);
 }
 
-/// To those who may read the znode. Who made and deleted one that is gone is told to those who may read its parent, as its own changes
-/// would tell them. Earlier data and the names of children are shown only if they were written under the ACL that has just admitted
-/// the caller. That ACL says nothing about an earlier or later znode at the same path.
+/// To those who may read the znode. With `existence`, and for a znode that is gone, the answer has only who created and deleted the path.
+/// That goes to those who may read the parent, whose own changes would tell them. Earlier data and the names of children are shown only if
+/// they were written under the ACL that has just admitted the caller. That ACL says nothing about an earlier or later znode at the same path.
 console_answer console_api::changes(const console_request& request, const console_context& context) {
   const auto path = request.parameter("path");
+  bool only_existence = request.parameter("existence") == "true";
+  std::string admitting = path;
   typed_reply<zkclient::znode_data> reply;
-  bool gone = false;
   zxid_t read_at = 0;
   sessions_->with(request.who, [&](own_client& client) {
-    reply = call(client, requests::get_data(path));
-    gone = reply.error == zk::err::no_node && path.starts_with('/');
-    if (gone) reply = call(client, requests::get_data(std::string(tree::parent_of(path))));
+    if (!only_existence) reply = call(client, requests::get_data(path));
+    only_existence = only_existence || (reply.error == zk::err::no_node && path.starts_with('/'));
+    if (only_existence) {
+      admitting = tree::parent_of(path);
+      reply = call(client, requests::get_data(admitting));
+    }
     read_at = client.session().last_zxid;
   });
-  if (reply.error != zk::err::ok) return refusal(reply.error, path);
+  if (reply.error != zk::err::ok) return refusal(reply.error, admitting);
   const auto& stat = reply.value.stat;
-  const auto found = changes_of(path, read_at, context.log_writer, context.node.stats);
+  const auto scope = only_existence ? change_scope::existence : change_scope::znode_and_children;
+  const auto found = changes_of(path, scope, read_at, context.log_writer, context.node.stats);
   // An incomplete scan may have missed a change of the ACL.
-  bool same_acl = !gone && (stat.aversion == 0 || found.until >= read_at);
+  bool same_acl = !only_existence && (stat.aversion == 0 || found.until >= read_at);
   json list = json::array();
-  for (const auto& transaction : found.list) {
-    if (transaction.zxid < stat.czxid || transaction.zxid > read_at) continue;
-    for (const auto& change : transaction.changes) {
-      const bool came_or_went =
-          change.what == feed::change::kind::created || change.what == feed::change::kind::deleted;
-      if (gone && (change.path != path || !came_or_went)) continue;
-      if (change.path != path && !same_acl) continue;
-      list.push_back({{"at_ms", transaction.time_ms},
-                      {"zxid", to_hex(transaction.zxid)},
-                      {"session", transaction.session == 0 ? json(nullptr) : json(to_hex(transaction.session))},
-                      {"what", words_for(change.what)},
-                      {"path", change.path},
-                      {"version", change.version}});
-      if (change.path != path) continue;
-      const bool has_data =
-          change.what == feed::change::kind::created || change.what == feed::change::kind::data_changed;
-      const bool was_current = stat.czxid <= transaction.zxid && transaction.zxid <= stat.mzxid;
-      if (has_data && same_acl && was_current && change.data.size() <= max_past_data_bytes)
-        list.back()["value"] = to_base64(change.data);
-      if (change.what != feed::change::kind::data_changed) same_acl = false;
+  for (const auto& change : found.list) {
+    if (change.zxid < stat.czxid || change.zxid > read_at) continue;
+    if (change.path != path && !same_acl) continue;
+    list.push_back({{"at_ms", change.time_ms},
+                    {"zxid", to_hex(change.zxid)},
+                    {"session", change.session == 0 ? json(nullptr) : json(to_hex(change.session))},
+                    {"node", change.origin},
+                    {"what", words_for(change.what)},
+                    {"path", change.path},
+                    {"version", change.version}});
+    if (change.path != path) continue;
+    if (change.data && same_acl && change.zxid <= stat.mzxid) {
+      list.back()["value"] = to_base64(*change.data);
+      list.back()["is_null"] = change.is_null;
     }
+    if (change.what != past_change::kind::data_changed) same_acl = false;
   }
-  return answer_with({{"changes", std::move(list)}, {"since", to_hex(found.since)}});
+  return answer_with({{"changes", std::move(list)},
+                      {"since", to_hex(found.since)},
+                      {"parent_is_newer", only_existence && stat.czxid > found.since}});
+}
+
+/// For whom this node's HTTP port has opened a session. As in `top`, only a superuser learns the names of other callers.
+console_answer console_api::session(const console_request& request) {
+  const auto id = parse_session_id(request.parameter("session"));
+  const auto found = id ? sessions_->users().find(*id) : std::nullopt;
+  if (!found) return answer_with(json::object());
+  const bool is_own = found->fingerprint == session_user::of(request.who).fingerprint;
+  if (!found->is_anonymous() && !is_own && !sessions_->is_superuser(request.who))
+    return answer_with({{"address", found->address}, {"hidden", true}});
+  return answer_with({{"address", found->address}, {"user", found->user}, {"certificate", found->certificate}});
 }
 
 console_answer console_api::export_lines(const console_request& request) {
@@ -446,12 +477,13 @@ std::optional<console_answer> console_api::change(const console_request& request
   };
   if (request.what == "create") {
     const bool is_sequential = request.parameter("sequential") == "true";
+    if (const auto problem = path_problem(path, is_sequential); !problem.empty()) return invalid_path(path, problem);
     return send_write(*sessions_, request.who, [&](own_client& client) {
       const auto reply = call(
           client, requests::create(
                       {.path = path, .data = request.body, .acl = parent_acl_request(), .sequential = is_sequential}));
       return reply.error == zk::err::ok ? answer_with({{"done", true}, {"path", reply.value}})
-                                        : refusal(reply.error, path);
+                                        : refusal_of_write(zk::op::create, reply.error, path);
     });
   }
   if (request.what == "set") {

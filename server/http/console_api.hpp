@@ -41,6 +41,7 @@ class console_api {
   console_answer children(const console_request&);
   console_answer znode(const console_request&);
   console_answer changes(const console_request&, const console_context&);
+  console_answer session(const console_request&);
   console_answer watchers(const console_request&, const console_context&);
   console_answer export_lines(const console_request&);
   console_answer subtrees(const console_request&);

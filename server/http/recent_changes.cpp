@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <string_view>
 #include <utility>
 
-#include "actors/extension/feed.hpp"
 #include "actors/messages.hpp"
 #include "base/net/io/scoped_actor.hpp"
 #include "cluster/tree/path.hpp"
+#include "schema/flat_message.hpp"
+#include "schema/records.capnp.h"
 #include "server/http/own_client.hpp"
 
 namespace troupe::http {
@@ -20,20 +22,49 @@ constexpr std::size_t most_told = 50;             ///< changes: one transaction 
 constexpr std::size_t piece_bytes = 256 << 10;    ///< other reads of the log wait no longer than for one
 constexpr auto log_patience = std::chrono::seconds(5);
 
-bool concerns(const feed::change& change, const std::string& path) {
-  using kind = feed::change::kind;
-  if (change.what == kind::session_opened || change.what == kind::session_closed) return false;
-  if (change.path == path) return true;
-  if (change.what != kind::created && change.what != kind::deleted) return false;
-  return tree::parent_of(change.path) == path;
+bool concerns(wire::Change::Reader change, const std::string& path, change_scope scope) {
+  const auto changed = wire::view(change.getPath());
+  const bool is_wide = scope == change_scope::znode_and_children;
+  if (change.isCreate() || change.isDelete()) return changed == path || (is_wide && tree::parent_of(changed) == path);
+  return is_wide && (change.isSetData() || change.isSetAcl()) && changed == path;
+}
+
+/// `change` concerns `path`.
+past_change past_change_of(zxid_t zxid, wire::Transaction::Reader transaction, wire::Change::Reader change,
+                           const std::string& path) {
+  past_change out;
+  out.zxid = zxid;
+  out.time_ms = transaction.getTimeMs();
+  out.session = transaction.getSession();
+  out.origin = transaction.getOriginNode();
+  out.path = wire::view(change.getPath());
+  const auto take_data = [&](auto write) {
+    if (out.path != path || write.getData().size() > max_past_data_bytes) return;
+    out.data = wire::view(write.getData());
+    out.is_null = !write.hasData();
+  };
+  if (change.isCreate()) {
+    out.what = past_change::kind::created;
+    take_data(change.getCreate());
+  } else if (change.isSetData()) {
+    out.what = past_change::kind::data_changed;
+    out.version = change.getSetData().getVersion();
+    take_data(change.getSetData());
+  } else if (change.isSetAcl()) {
+    out.what = past_change::kind::acl_changed;
+    out.version = change.getSetAcl().getVersion();
+  } else {
+    out.what = past_change::kind::deleted;
+  }
+  return out;
 }
 
 }  // namespace
 
-recent_changes changes_of(const std::string& path, zxid_t seen, const log_writer_inbox& log_writer,
+recent_changes changes_of(const std::string& path, change_scope scope, zxid_t seen, const log_writer_inbox& log_writer,
                           const node_stats& stats) {
   recent_changes out;
-  std::deque<feed::transaction> found;
+  std::deque<past_change> found;
   const zxid_t upto = std::max<zxid_t>(stats.zxid, seen);
   out.since = stats.log_base;
   io::scoped_actor self(log_writer.actor().home_system());
@@ -58,12 +89,11 @@ recent_changes changes_of(const std::string& path, zxid_t seen, const log_writer
     if (is_first) out.since = answer.what.after;
     if (answer.records.empty()) break;
     for (auto& record : answer.records) {
-      auto transaction = actors::told(record.zxid, record.payload);
-      std::erase_if(transaction.changes, [&](auto& change) { return !concerns(change, path); });
-      if (transaction.changes.empty()) continue;
-      for (auto& change : std::exchange(transaction.changes, {})) {
-        change.data = change.path == path ? change.data.substr(0, max_past_data_bytes + 1) : std::string();
-        found.emplace_back(transaction).changes.push_back(std::move(change));
+      wire::flat_message message(record.payload);
+      const auto transaction = message.get<wire::Transaction>();
+      for (const auto change : transaction.getChanges()) {
+        if (!concerns(change, path, scope)) continue;
+        found.push_back(past_change_of(record.zxid, transaction, change, path));
         if (found.size() > most_told) found.pop_front();
       }
     }

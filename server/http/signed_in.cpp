@@ -52,12 +52,14 @@ void signed_in::with(const identity& who, const std::function<void(own_client&)>
   } catch (const no_answer&) {
     found->client = nullptr;  // it has ended meanwhile
   }
-  if (!found->client) found->client = open_own_client(gateway_, {who.address, 0}, who.certificate, session_timeout_ms);
+  const bool is_new = !found->client;
+  if (is_new) found->client = open_own_client(gateway_, {who.address, 0}, who.certificate, session_timeout_ms);
   try {
     if (!log_in(*found->client, who)) {
       found->client = nullptr;
       throw wrong_credentials("the node does not accept this user and password");
     }
+    if (is_new) users_.add(found->client->session().id, who);
     what(*found->client);
   } catch (const no_answer&) {
     found->client = nullptr;  // in an unknown state

@@ -16,6 +16,7 @@
 
 #include "actors/inboxes.hpp"
 #include "server/http/own_client.hpp"
+#include "server/http/session_users.hpp"
 
 namespace troupe::http {
 
@@ -44,6 +45,7 @@ class signed_in {
   bool is_superuser(const identity&);
   /// Closes those that nobody has used for some time.
   void tidy();
+  const session_users& users() const { return users_; }
 
  private:
   using clock = std::chrono::steady_clock;
@@ -59,6 +61,7 @@ class signed_in {
   const std::chrono::milliseconds kept_;  ///< An unused session is closed after this time, before it would expire.
   std::mutex mutex_;
   std::map<identity, std::shared_ptr<entry>> entries_;
+  session_users users_;
 };
 
 }  // namespace troupe::http

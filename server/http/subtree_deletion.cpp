@@ -33,6 +33,7 @@ class subtree_deleter {
     if (result_.error != zk::err::not_empty) return;
     const auto below = call(client, zkclient::requests::count_descendants(top_.path));
     result_.error = below.error;
+    result_.failed_to_delete = false;
     result_.too_large = std::cmp_greater_equal(below.value, max_deleted_znodes);
   }
 
@@ -78,10 +79,12 @@ class subtree_deleter {
     }
     const auto failed = remaining_.end() - 1 - static_cast<std::ptrdiff_t>(reply.value.failed_part / 2);
     // Ephemeral znodes and emptied containers vanish by themselves. The next step repeats the batch without that znode.
-    if (error == zk::err::no_node && (failed != remaining_.begin() || result_.deleted != 0))
+    if (error == zk::err::no_node && (failed != remaining_.begin() || result_.deleted != 0)) {
       remaining_.erase(failed);
-    else
-      fail(error, failed->path);
+      return;
+    }
+    fail(error, failed->path);
+    result_.failed_to_delete = reply.value.failed_part % 2 == 1;
   }
 
   const znode_version top_;

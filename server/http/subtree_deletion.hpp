@@ -25,6 +25,7 @@ struct znode_version {
 struct subtree_deletion {
   zk::err error = zk::err::ok;  ///< bad_version also stands for a znode that is new or was created again
   std::string failed_path;
+  bool failed_to_delete = false;  ///< the error is that of the delete itself, and not of reading the znode
   bool too_large = false;
   std::size_t deleted = 0;
 };

@@ -64,7 +64,7 @@ ADMIN_COMMANDS = """configuration connection_stat_reset connections dirs dump en
 for name, query in {
     **dict.fromkeys(("/", "/healthz", "/readyz", "/metrics", "/status", "/top", "/commands"), ""), "/why": "?lately",
     **dict.fromkeys(("/commands/" + command for command in ADMIN_COMMANDS), ""), "/commands/set_trace_mask": "?traceMask=306",
-    **dict.fromkeys((API + what for what in ("overview", "connections", "top", "history", "backups")), ""),
+    **dict.fromkeys((API + what for what in ("overview", "connections", "top", "history", "backups", "session")), ""),
     **dict.fromkeys((API + what for what in ("watchers", "znode", "changes", "subtrees")), "?path=/tree"),
     API + "children": "?path=/tree/queue&containing=7", API + "export": "?path=/tree/part",
 }.items():

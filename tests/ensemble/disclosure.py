@@ -123,7 +123,7 @@ COMMANDS = {
 # Below /console/api/.
 CONSOLE_READS = {"overview": NOTHING, "connections": NOTHING, "watchers": NOTHING, "ephemerals": PATHS, "children": BY_ACL,
                  "znode": BY_ACL, "changes": BY_ACL, "top": NOTHING, "history": NOTHING, "backups": NOTHING, "export": BY_ACL,
-                 "subtrees": BY_ACL}
+                 "subtrees": BY_ACL, "session": NOTHING}
 CONSOLE_WRITES = {"create": NOTHING, "set": NOTHING, "set-acl": NOTHING, "delete": NOTHING}
 
 ROUTES = dict.fromkeys("/ /metrics /healthz /readyz /commands /commands/ /status /why /top".split(), NOTHING)
@@ -411,7 +411,7 @@ class Disclosure(harness.EnsembleTest):
                 body = b"" if name in CONSOLE_WRITES else None
                 if name == "set-acl":
                     body = b'[{"scheme": "world", "id": "anyone", "permissions": "r"}]'
-                for path, more in itertools.product(tree.known_paths, ({}, {"containing": "A"})):
+                for path, more in itertools.product(tree.known_paths, ({}, {"containing": "A", "existence": "true"})):
                     status, text = self.http("/console/api/" + name, user, body, path=path, version=999, **more)
                     self.assertIn(status, (200, 403, 409), text)
                     answers += text + base64.b64decode(json.loads(text).get("data", "")).decode()

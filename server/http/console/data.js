@@ -87,7 +87,7 @@ function hexOf(bytes) {
 }
 
 export async function dataView(bytes, isNull = false) {
-  if (!bytes.length) return empty(isNull ? "The znode has no data: it is null." : "The znode has no data.");
+  if (!bytes.length) return empty(isNull ? "The znode has no data: it is null." : "The znode has no data: it is empty.");
   const plain = await unpacked(bytes);
   const text = textOf(plain?.bytes ?? bytes, plain?.cut);
   const json = text && indented(text);

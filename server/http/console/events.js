@@ -22,6 +22,15 @@ async function presence(session) {
     owners.length ? pathsOf(owners[0]) : remark(whyNotListed(reasons) || "None.")];
 }
 
+// Only the node that has opened a session for its HTTP port knows for whom.
+async function userOf(session) {
+  const { address, user, certificate, hidden } = await read("session", { session });
+  if (!address) return [];
+  const who = [user && `the user ${user}`, certificate && `the certificate ${certificate}`].filter(Boolean).join(" with ") || "an anonymous caller";
+  const whose = hidden ? `a caller at ${address} who had signed in. Only that caller and a superuser see the name.` : `${who} at ${address}.`;
+  return [make("p", { id: "session-user" }, "The console or the HTTP API opened this session for " + whose)];
+}
+
 // A session's id begins with the id of the node that has opened it. Its client may have moved to any other node since.
 async function otherNodes(session) {
   if (!latest.status) await refreshLatest();
@@ -60,6 +69,7 @@ export function showEvents(main, what) {
     make("div", { class: "actions" }, choice("Kind of events", [["", "Recent"], ["slow", "Slow requests"]], what, go),
       make("form", { class: "actions", submit }, input, make("button", {}, "Look up"))),
     card(heading(title, button("Refresh", () => go(what), { class: "small" })),
-      /^0x[0-9a-f]+$/.test(session) && later(() => otherNodes(session)), later(() => eventList(question, nothing))),
+      ...(/^0x[0-9a-f]+$/.test(session) ? [later(() => userOf(session)), later(() => otherNodes(session))] : []),
+      later(() => eventList(question, nothing))),
     session ? card("Connection", later(() => presence(session))) : "");
 }

@@ -25,6 +25,8 @@ class Branch {
   constructor(path, label, item) {
     this.path = path;
     this.text = "";
+    this.pzxid = -1n; // of the znode, when its list was begun
+    this.isComplete = false; // the list has all children
     this.list = make("ul", { hidden: true });
     this.name = make("a", { class: "name mono", href: treeLink(path) }, label);
     this.isEphemeral = item.ephemeralOwner && item.ephemeralOwner !== "0";
@@ -53,13 +55,17 @@ class Branch {
     this.toggle.style.visibility = "";
     this.toggle.setAttribute("aria-expanded", "true");
     this.text = text;
+    this.isComplete = false;
     this.list.replaceChildren();
     for (const [path, { element }] of branches) if (!element.isConnected) branches.delete(path);
     await this.more("");
   }
 
-  // One that stands further behind than what is shown.
+  // A child that is not in the list. Either the list is outdated, or it has only some of the children.
   async bring(name) {
+    if (this.isComplete) await this.open();
+    const listed = branches.get(below(this.path, name));
+    if (listed || this.isComplete) return listed;
     const page = await read("children", { path: this.path, prefix: name, limit: 1 }).catch(() => ({}));
     const item = page.items?.[0];
     if (item?.name !== name) return undefined;
@@ -86,6 +92,8 @@ class Branch {
       const page = await read("children", { path: this.path, containing: this.text, after, limit: page_size });
       if (!wait.isConnected) return; // another search has begun
       const items = page.items ?? [];
+      if (!after) this.pzxid = BigInt(page.pzxid);
+      this.isComplete = !this.text && !page.more;
       if (!this.text) recount(this.path, Number(page.total ?? 0));
       wait.replaceWith(...items.map((item) => this.branch(item).element));
       const shown = this.list.children.length;
@@ -100,6 +108,7 @@ class Branch {
       mark();
     } catch (error) {
       wait.replaceWith(make("li", { class: "more graded critical" }, error.message));
+      if (error.status === 404) correct(this.path, null);
     }
   }
 }
@@ -120,7 +129,19 @@ async function reveal(path) {
 
 // After a change: the parent's children as they are now.
 function refresh(path) {
-  branches.get(path)?.open();
+  revealed = revealed.then(() => branches.get(path)?.open());
+}
+
+// An answer about a znode may be newer than the tree. `stat` is null if the znode is missing.
+function correct(path, stat) {
+  revealed = revealed.then(async () => {
+    const branch = branches.get(path);
+    if (!branch) return;
+    if (!stat) return branches.get(parentOf(path))?.open();
+    if (path !== chosen || BigInt(stat.pzxid) < branch.pzxid) return;
+    recount(path, stat.num_children);
+    if (!branch.list.hidden && BigInt(stat.pzxid) > branch.pzxid) await branch.open();
+  });
 }
 
 // Where the search looks: among the children of the chosen one, or of its parent if it has none.
@@ -131,7 +152,7 @@ function offerSearch() {
   search.value = branches.get(searched())?.text ?? "";
 }
 
-// Every answer that has the number of a znode's children corrects the tree, and with it the place of the search.
+// The number of a znode's children also decides the place of the search.
 function recount(path, children) {
   const before = searched();
   branches.get(path)?.showCount(children);
@@ -168,7 +189,7 @@ async function showChosen(main) {
     main.replaceChildren(make("div", { class: "tree-page" }, tree, make("section", { class: "card", id: "znode" })));
   }
   mark();
-  const shown = showZnode(document.getElementById("znode"), chosen, { refresh, recount });
+  const shown = showZnode(document.getElementById("znode"), chosen, { refresh, correct });
   const path = chosen;
   revealed = revealed.then(() => reveal(path));
   await revealed;

@@ -5,7 +5,8 @@ import { change, identityAdvice, read } from "./api.js";
 import { aclTable, editAcl } from "./acl.js";
 import { bytesOf, dataView, textOf } from "./data.js";
 import { createChild, editData, isEditable, storedOf } from "./editor.js";
-import { historyOf, undeleteHelp } from "./history.js";
+import { historyOf } from "./history.js";
+import { undeleteBelow, undeleteMissing } from "./undelete.js";
 import { queueAt, watchesAt } from "./waiting.js";
 
 const subtree_timeout_ms = 180000;
@@ -38,7 +39,7 @@ async function download(path) {
 }
 
 class ZnodeView {
-  // `tree.refresh` reloads the children of a path in the tree, and `tree.recount` takes their number.
+  // `tree.refresh` reloads the children of a path in the tree, and `tree.correct` takes a path and its Stat, or null if it is missing.
   constructor(place, path, tree) {
     Object.assign(this, { place, path, tree });
     this.message = make("div", { role: "status" }, news && notice("good", news));
@@ -97,7 +98,9 @@ class ZnodeView {
     } catch (error) {
       const deleted = error.answer?.deleted;
       if (deleted === undefined) throw error;
-      this.tree.refresh(path);
+      if (deleted) this.tab = "undelete";
+      if (deleted) await this.refresh().catch(() => {}); // the reason for the stop matters more
+      else this.tree.refresh(path);
       throw new Error(deleted ? `The deletion stopped after ${counted(deleted, "znode")}: ${error.message}` : `Nothing was deleted: ${error.message}`,
                       { cause: error });
     }
@@ -105,14 +108,15 @@ class ZnodeView {
     else this.tree.refresh(parentOf(path));
   }
 
-  // Data that the editor would alter is written as it is.
-  async revert(stored, bytes) {
+  // Data that the editor would alter is written as it is. The editor cannot tell null from empty data either.
+  async revert(stored, bytes, is_null) {
     const { path } = this;
     const draft = textOf(bytes);
-    if (isEditable(draft)) return this.saved(editData(path, stored, draft), "Saved.");
-    const text = `This replaces the data of version ${stored.version} with the ${size(bytes.length)} of the earlier version.`;
+    if (draft && isEditable(draft)) return this.saved(editData(path, stored, draft), "Saved.");
+    const earlier = is_null ? "null data" : bytes.length ? size(bytes.length) : "empty data";
+    const text = `This replaces the data of version ${stored.version} with the ${earlier} of the earlier version.`;
     if (!await ask({ title: `Revert ${path}?`, text, button: "Revert", danger: true })) return "";
-    await change("set", { path, version: stored.version, czxid: stored.czxid }, bytes);
+    await change("set", { path, version: stored.version, czxid: stored.czxid, is_null }, bytes);
     return this.saved(true, "Saved.");
   }
 
@@ -121,11 +125,23 @@ class ZnodeView {
     await this.draw();
   }
 
+  drawMissing(error) {
+    const { path, place } = this;
+    this.tree.correct(path, null);
+    if (place.dataset.path === path) place.replaceChildren(crumbs(path), complaint(error.message), later(() => undeleteMissing(path)));
+  }
+
   async draw() {
     const { path, place } = this;
-    const znode = await read("znode", { path });
+    let znode;
+    try {
+      znode = await read("znode", { path });
+    } catch (error) {
+      if (error.status !== 404) throw error;
+      return this.drawMissing(error);
+    }
     const { hidden, stat, acl } = znode;
-    if (stat) this.tree.recount(path, stat.num_children);
+    if (stat) this.tree.correct(path, stat);
     const stored = hidden ? null : storedOf(znode);
     // A znode that is created again begins with the same versions, so each change also names the czxid. That needs the permission to read.
     const czxid = hidden ? undefined : stat.czxid;
@@ -139,10 +155,12 @@ class ZnodeView {
     const aclEditor = acl && stat && this.action("Edit ACL", () => this.saved(editAcl(path, acl, stat.aversion, czxid), "Saved the ACL."), { class: "small" });
     const tabs = {
       details: () => [stat && statOf(path, stat), heading("ACL", aclEditor), acl ? aclTable(acl) : remark("You may not read the ACL.")],
-      history: () => [later(() => historyOf(path, stored && ((bytes) => this.run(() => this.revert(stored, bytes)))))],
+      history: () => [later(() => historyOf(path, stored && ((bytes, is_null) => this.run(() => this.revert(stored, bytes, is_null)))))],
+      undelete: () => [later(() => undeleteBelow(path))],
     };
     const lower = make("div", {}, ...tabs[this.tab]());
-    const picker = choice("View", [["details", "Details"], ["history", "History"]], this.tab, (tab) => {
+    const views = [["details", "Details"], ["history", "History"], ...(path === "/" ? [] : [["undelete", "Undelete"]])];
+    const picker = choice("View", views, this.tab, (tab) => {
       this.tab = tab;
       update(lower, ...tabs[tab]());
     });
@@ -164,7 +182,7 @@ export async function showZnode(place, path, tree) {
     await new ZnodeView(place, path, tree).draw();
     return true;
   } catch (error) {
-    if (place.dataset.path === path) place.replaceChildren(crumbs(path), complaint(error.message), error.status === 404 ? later(() => undeleteHelp(path)) : "");
+    if (place.dataset.path === path) place.replaceChildren(crumbs(path), complaint(error.message));
     return error.status !== 503 && error.status !== 0;
   }
 }
