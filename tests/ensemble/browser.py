@@ -99,6 +99,11 @@ class Browser:
         move = {"type": "pointerMove", "x": round(x), "y": round(y)}
         self._call("POST", self.session + "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [move]}]})
 
+    def mouse_button(self, down):
+        """Presses or releases the left button where `hover` has left the pointer."""
+        action = {"type": "pointerDown" if down else "pointerUp", "button": 0}
+        self._call("POST", self.session + "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [action]}]})
+
     def emulate(self, width, height, dark=False):
         """Another window size and color scheme, without a new browser."""
         metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500}

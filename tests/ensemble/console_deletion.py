@@ -62,7 +62,7 @@ class Deletion(console.ConsoleTest):
         self.go("tree" + top)
         self.ask_to_delete(top, 503)
         self.page.click("Delete subtree")
-        self.see("Nothing was deleted: permission denied for " + top, "#znode")
+        self.see("Nothing was deleted: permission denied for %s: you lack the permission Delete on its parent" % top, "#znode")
         self.assertEqual(client.exists(top + "/b").numChildren, 500)
 
     def test_a_deletion_that_an_acl_stops_says_how_far_it_came(self):
@@ -92,6 +92,38 @@ class Deletion(console.ConsoleTest):
         self.page.click("This session at node %d" % other)
         self.see("Node %d:" % other, "header")
         self.see(session, "main table")
+
+    def test_the_session_of_the_console_names_its_user_only_to_that_user(self):
+        client = self.client(self.node)
+        path = client.create(self.place(client) + "/gone")
+        self.go("tree" + path)
+        self.sign_in("ann", "apple")
+        self.see("ann", "header")
+        self.page.click("Delete")
+        self.page.click("Delete", "dialog")
+        self.see("Deleted %s." % path, "#znode")
+        self.go("tree" + path)
+        self.see("deleted", "#history")
+        self.page.click(self.rows("#history")[0][2], "#history")
+        self.see("began from 127.0.0.1 through the console", ".events")
+        self.see("opened this session for the user ann at 127.0.0.1.", "#session-user")
+        self.page.click("ann", "header")
+        self.page.run("document.getElementById('user').value = 'ann'; document.getElementById('password').value = 'guess'")
+        self.page.click("Sign in", "dialog")
+        self.see("Only that caller and a superuser see the name", "#session-user")
+        self.assertNotIn("ann", self.page.run("return document.querySelector('#session-user').textContent"))
+
+
+class LocalSessions(console.ConsoleTest):
+    settings = {"local-sessions": "true"}
+
+    def test_the_ensemble_is_not_blamed_for_the_deletion_by_a_local_session(self):
+        client = self.client(self.node)
+        path = client.create(self.place(client) + "/gone")
+        client.delete(path)
+        self.go("tree" + path)
+        self.see("deleted", "#history")
+        self.assertEqual(self.rows("#history")[0][2], "a local session of node %d" % self.node)
 
 
 if __name__ == "__main__":

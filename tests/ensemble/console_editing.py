@@ -3,7 +3,7 @@
 import browser
 import console
 import harness
-from kazoo.security import make_digest_acl
+from kazoo.security import make_acl, make_digest_acl
 
 
 class Editing(console.ConsoleTest):
@@ -34,6 +34,66 @@ class Editing(console.ConsoleTest):
         client.create(path + "/four")
         self.page.click("Refresh")
         self.see("4", ".tree [aria-current] + .count")
+
+    def see_branch(self, path, names):
+        script = """const name = [...document.querySelectorAll(".tree a")].find((a) => a.hash === "#/tree" + arguments[0]);
+                    return name && [name.nextSibling.textContent, [...name.closest("li").lastChild.children].map((li) => li.querySelector("a")?.text)]"""
+        harness.wait_until(lambda: self.page.run(script, path) == [str(len(names)), names], "the tree counts and lists %s" % names)
+
+    def test_a_branch_that_is_chosen_again_lists_the_children_that_it_counts(self):
+        client = self.client(self.node)
+        home = self.place(client)
+        path = client.create(home + "/branch")
+        for name in "ab":
+            client.create(path + "/" + name)
+        self.go("tree" + path)
+        self.see_branch(path, ["a", "b"])
+        for deleted, created, names in (("a", "cd", "bcd"), ("b", "e", "cde")):  # The second change keeps the number.
+            self.page.click(home[1:], ".tree")
+            self.see("1 child", "#znode")
+            client.delete(path + "/" + deleted)
+            for name in created:
+                client.create(path + "/" + name)
+            self.page.click("branch", ".tree")
+            self.see_branch(path, list(names))
+        client.create(path + "/a")
+        self.search(path + "/a", entered=True)
+        self.see_branch(path, list("acde"))
+        client.delete(path + "/c")
+        self.page.click("c", ".tree")
+        self.see("There is no znode", "#znode")
+        self.see_branch(path, list("ade"))
+
+    def test_a_refused_name_is_blamed_for_the_rule_that_it_breaks(self):
+        client, path = self.open_znode(b"")
+        client.create(path + "/ephemeral", ephemeral=True)
+        client.create(path + "/locked", acl=[make_acl("world", "anyone", read=True)])
+        self.page.click("New child")
+        self.see("Create", "dialog")
+        for name, reason in (("a/b", "There is no znode %s/a, which would be the parent of %s/a/b" % (path, path)),
+                             ("smile-\U0001f600", "it contains U+1F600, and ZooKeeper does not allow an emoji"),
+                             ("a//b", "it has an empty name"), ("a/", "it ends with /"), ("..", "a name cannot be . or .."),
+                             ("ephemeral/b", path + "/ephemeral is ephemeral"),
+                             ("locked/b", "you lack the permission Create on its parent %s/locked" % path)):
+            self.page.run("document.getElementById('name').value = arguments[0]", name)
+            self.page.click("Create", "dialog")
+            self.see(reason, "dialog .notice")
+
+    def test_a_revert_tells_null_from_empty_data(self):
+        client, path = self.open_znode(None)
+        client.set(path, b"")
+        client.set(path, b"text")
+        self.page.click("Refresh")
+        self.see("text", "#znode .data")
+        self.page.click("History")
+        for newest, (version, data, word) in enumerate(((0, None, "null"), (1, b"", "empty"), (0, None, "null")), 2):
+            self.see("version %d" % newest, "#history")
+            self.page.click("View", "#history tbody tr:nth-last-child(%d)" % (version + 1))
+            self.see("it is " + word, "dialog")
+            self.page.click("Revert to this version")
+            self.page.click("Revert")
+            self.see("it is " + word, "#znode .empty")
+            self.assertEqual(client.get(path)[0], data)
 
     def test_an_error_has_the_path_as_it_is(self):
         client, path = self.open_znode(b"")

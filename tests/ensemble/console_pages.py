@@ -1,6 +1,7 @@
 """Each page of the console in a browser: from a follower, without a leader, and in a narrow dark window."""
 
 import pathlib
+import re
 import shlex
 import tempfile
 import time
@@ -36,6 +37,90 @@ class Pages(console.ConsoleTest):
         self.page.wait_for("""const point = /0x[0-9a-f]+/.exec(document.querySelector(".tiles")?.innerText)?.[0];
                               return point && BigInt(point) >= %dn""" % client.exists(path).mzxid, "the change is archived")
 
+    def shown_command(self, where):
+        return shlex.split(self.page.wait_for("return document.querySelector('%s .command code')?.textContent" % where, "a command is shown"))
+
+    def test_a_restarted_follower_marks_only_the_elections_that_happen(self):
+        leader = self.ensemble.leader()
+        self.ensemble.kill(self.node)
+        self.ensemble.restart(self.node)
+        self.ensemble.wait_for_all()
+        self.go("overview")
+        harness.wait_until(lambda: self.plotted_nodes("znodes") == ["Node 1", "Node 2", "Node 3"], "all nodes are plotted")
+        self.assertNotRegex(self.page.run("return document.querySelector('#marks').textContent"), "leads|Leader")
+        other = next(node for node in self.ensemble.nodes if node not in (leader, self.node))
+        self.ensemble.tool("transfer-leader", "--node=%d" % other, "--dir=" + self.ensemble.directory)
+        self.see_mark("Node %d leads epoch" % other)
+        self.ensemble.wait_for_all()
+
+    def test_a_slow_click_on_the_timeline_counts(self):
+        self.go("backups")
+        self.see("Restorable", "#ranges")
+        self.page.hover(*self.page.run("""const newest = [...document.querySelectorAll(".timeline .restorable")].at(-1);
+                                          const { left, top, width, height } = newest.getBoundingClientRect();
+                                          return [left + width / 2, top + height / 2]"""))
+        self.page.mouse_button(down=True)
+        until = self.rows("#ranges")[0][2]
+        harness.wait_until(lambda: self.rows("#ranges")[0][2] != until, "the page is updated while the button is down")
+        self.page.mouse_button(down=False)
+        self.see("--to-time", "#restore")
+
+    def test_both_ends_of_a_range_can_be_typed_as_the_table_shows_them(self):
+        client = self.client(self.node)
+        self.wait_for_archive(client, self.place(client))
+        self.see("Restorable", "#ranges")
+        for end, shown in enumerate(self.rows("#ranges")[0][1:3]):
+            self.page.run("""const field = document.querySelector("[type=datetime-local]");
+                             field.value = arguments[0];
+                             field.dispatchEvent(new Event("input"))""", shown[:19].replace(" ", "T"))
+            self.see("This restores the state of " + shown[:19], "#restore")
+            restored = "%s/restored-end-%d" % (self.ensemble.directory, end)
+            self.ensemble.tool(*(word.replace("NEW-DATA-DIR", restored) for word in self.shown_command("#restore")[1:]))
+
+    def test_undelete_is_offered_after_a_deletion_that_stopped_halfway(self):
+        client = self.client(self.node)
+        top = self.place(client) + "/top"
+        jobs = client.transaction()
+        for path in (top, top + "/jobs", *("%s/jobs/job-%d" % (top, i) for i in range(500))):
+            jobs.create(path)
+        jobs.commit()
+        self.wait_for_archive(client, top)
+        client.set_acls(top, [make_acl("world", "anyone", read=True)])
+        self.go("tree" + top)
+        self.page.click("Delete")
+        self.page.click("Delete subtree")
+        self.see("The deletion stopped after", "#znode")
+        self.assertEqual(self.shown_command("#znode")[:3], ["troupe", "undelete", top])
+        self.page.reload()
+        self.page.click("Undelete")
+        self.see("prints the choices", "#znode")
+        undelete = self.shown_command("#znode")[1:]
+        choice = re.search(r"--at[= ](0x[0-9a-f]+)", self.ensemble.tool(*undelete, check=False))[1]
+        self.ensemble.tool(*undelete, "--at=" + choice)
+        client.sync(top)
+        self.assertEqual(len(client.get_children(top + "/jobs")), 500)
+
+    def test_undelete_is_offered_for_a_subtree_whose_top_was_created_again(self):
+        client, application = self.client(self.node), self.client(self.node)
+        top = self.place(client) + "/top"
+        client.create(top + "/queue/lost", b"data", makepath=True)
+        self.wait_for_archive(client, top + "/queue/lost")
+        client.delete(top, recursive=True)
+        application.ensure_path(top + "/queue")
+        for _ in range(50):  # They would push the deletion out of the znode's history.
+            application.set(top, b"")
+        for where in (top + "/queue/lost", top):
+            self.go("tree" + where)
+            if where == top:
+                self.page.click("Undelete")
+            self.see(top + " was deleted, and has been created again", "#znode")
+            self.assertEqual([row[1:3] for row in self.rows("#history")[:2]],
+                             [["created version 0", "0x%x" % application.client_id[0]], ["deleted ", "0x%x" % client.client_id[0]]])
+            self.assertEqual(self.shown_command("#znode")[:3], ["troupe", "undelete", top])
+        self.ensemble.tool(*self.shown_command("#znode")[1:])
+        client.sync(top)
+        self.assertEqual(client.get(top + "/queue/lost")[0], b"data")
+
     def test_a_follower_shows_every_node_in_the_table_and_in_the_plots(self):
         leader = self.ensemble.leader()
         client = self.client(leader)
@@ -46,7 +131,6 @@ class Pages(console.ConsoleTest):
                            "each node has the last write")
         self.assertEqual([row[2] for row in self.rows("#members")], ["Leader" if n == leader else "Follower" for n in self.ensemble.nodes])
         harness.wait_until(lambda: self.rows("#extensions") == [["audit", "Actor"] + ["Loaded"] * 3], "the actor of each node is listed")
-        self.see_mark("Node %d leads epoch" % leader)
         self.see_mark("Base backup")
         for period, points in (("1 day", 288), ("1 hour", 360), ("10 min", 300)):
             self.page.click(period)
@@ -192,7 +276,7 @@ class Pages(console.ConsoleTest):
         self.page.click("Delete", "dialog")
         self.see("Deleted %s." % top, "#znode")
         self.go("tree" + top)
-        self.see("only the znodes that one session deleted without a pause", "#znode")
+        self.see("If several sessions have deleted parts of the subtree", "#znode")
         last_step, all_steps = self.page.run("return [...document.querySelectorAll('#znode .command code')].map((code) => code.textContent)")
         self.ensemble.tool(*shlex.split(last_step)[1:])
         client.sync(top)

@@ -2,13 +2,16 @@
 
 The browser calls the node's loopback port directly, where the manual's tunnel would end."""
 
+import json
 import os
 import re
 import shlex
 import shutil
+import ssl
 import subprocess
 import unittest
 import unittest.mock
+import urllib.request
 
 import browser
 import harness
@@ -91,6 +94,33 @@ class SecuredConsole(harness.CommandTest):
         code, _, errors = harness.run(*shlex.split(line)[1:])
         self.assertEqual(code, 0, errors)
         self.assertEqual(client.get("/app/private")[0], b"wanted")
+
+    def test_the_session_that_deleted_a_znode_names_its_certificate(self):
+        ports = self.start_node()
+        self.start_client(ports)
+        address = self.import_certificates(ports).quoted("https://")
+        page = self.open_browser(address)
+        page.open(address + "/#/tree/app/private")
+        page.click("Delete")
+        page.click("Delete", "dialog")
+        page.wait_for("return document.querySelector('#znode')?.innerText.includes('Deleted /app/private')", "the znode is deleted")
+        page.open(address + "/#/tree/app/private")
+        session = page.wait_for("return document.querySelector('#history a')?.textContent", "the deletion is listed")
+        page.click(session, "#history")
+        shown = "return document.querySelector('#session-user')?.textContent"
+        self.assertIn("for the certificate CN=admin at 127.0.0.1.", page.wait_for(shown, "the page names the user"))
+        # The administrator is a superuser, and so also sees the name of another caller.
+        context = ssl.create_default_context(cafile=self.dir / "prod/ca.pem")
+        context.load_cert_chain(self.dir / "prod/app.pem")
+        with urllib.request.urlopen(address + "/console/api/create?path=/app/other", b"", context=context):
+            pass
+        with urllib.request.urlopen(address + "/console/api/session?session=" + session, context=context) as answer:
+            self.assertEqual(json.load(answer), {"address": "127.0.0.1", "hidden": True})
+        page.open(address + "/#/tree/app/other")
+        page.click("History")
+        page.click(page.wait_for("return document.querySelector('#history a')?.textContent", "the creation is listed"), "#history")
+        self.assertIn("for the certificate CN=app at", page.wait_for(shown, "the page names the other user"))
+        self.assertEqual(page.errors(), [])
 
     def test_the_administrator_sees_every_page(self):
         ports = self.start_node()
