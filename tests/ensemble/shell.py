@@ -4,6 +4,7 @@ that name something replaced by shell.py itself (plain)."""
 import json
 import os
 import pty
+import random
 import re
 import select
 import subprocess
@@ -100,6 +101,53 @@ class Shell(harness.EnsembleTest):
         _, err = self.run_shell(script=f'ls /\nset {path} "never closed\ncreate {path}/next', code=2)
         self.assertIn('line 2: the quote " is never closed', err)
         self.assertEqual((client.get(path)[0], client.get_children(path)), (b"before", []))
+
+    def test_a_script_means_the_same_with_any_line_ends(self):
+        client = self.client(1)
+        path = self.place(client)
+        self.addCleanup(client.delete, path)
+        lines = ["# a comment", f'set {path} "one', "", 'two"', "", f"get {path}"] * 20
+        draw = random.Random(158)
+        # CR and then an empty line that ends with LF would be one line end.
+        mixed = "".join(line + draw.choice(["\r", "\r\n", "\n"] if line else ["\r", "\r\n"]) for line in lines)
+        for script in "\r".join(lines), mixed:
+            self.assertEqual(self.run_shell(script=script)[0], "one\n\ntwo\n" * 20)
+            self.assertEqual(self.run_shell(script)[0], "one\n\ntwo\n" * 20)
+        folder = os.open(self.folder, os.O_RDONLY)
+        self.addCleanup(os.close, folder)
+        done = subprocess.run(self.command(), stdin=folder, capture_output=True, text=True, timeout=60)
+        self.assertEqual((done.returncode, "cannot read the script" in done.stderr), (2, True))
+
+    def test_a_command_with_a_slip_is_refused_and_changes_nothing(self):
+        client = self.client(1)
+        top = self.place(client)
+        self.addCleanup(client.delete, top, recursive=True)
+        for name in "a", "b", "b/c":
+            client.create(f"{top}/{name}", b"data")
+        a, b, acl = f"{top}/a", f"{top}/b", "world:anyone:cdrwa"
+        commands = [["deleteall", b], ["rmr", b], ["delete", "-v", "0", a], ["rm", "-rf", a, b], ["set", "-v", "0", a, "x"], ["edit", a],
+                    ["setAcl", "-R", b, acl], ["create", "-p", a + "/x/y", "x", acl], ["cp", "-r", b, a + "/copy"], ["setquota", "-n", "5", b]]
+        draw = random.Random(158)
+        lines = [f"setAcl {a} {acl},sasl:ann", f"setAcl {a} world:anyone:READ", f"create -e=false {a}/x", f"set -v 7 -v 0 {a} x",
+                 f'rm -rf "{a}"{b}', f"get {a} {b}", f"get -b -x {a}", "printwatches of", "addauth digest ann:her password"]
+        for words in commands * 10:
+            slipped = list(words)
+            if words[0] == "rm" or draw.random() < 0.5:
+                slipped[draw.choice([i for i, word in enumerate(words) if word.startswith("/")])] += "/"
+            else:
+                slipped.insert(draw.randint(len(words) - 1, len(words)), draw.choice([a, "0", "# comment", acl]))
+            lines.append(" ".join(slipped))
+        before = harness.tree_through(client)
+        out, err = self.run_shell("--json", script="\n".join(lines), code=1, EDITOR="sed -i s/data/edited/")
+        self.assertEqual((out, sum(line.startswith('{"error"') for line in err.splitlines())), ("", len(lines)))
+        self.assertEqual(harness.tree_through(client), before)
+        self.assertIn("as with an empty variable", self.run_shell("deleteall", top + "/", code=1)[1])
+        self.assertIn("Schemes are in lower case", self.run_shell("setAcl", a, "WORLD:anyone:r", code=1)[1])
+        self.assertEqual(self.run_shell(f"ls {b}/; create -s {b}/; get {a} true")[0], "[c]\ndata\n")
+
+    def test_a_misspelled_line_in_a_file_of_members_removes_no_server(self):
+        _, err = self.run_shell("reconfig", "-file", "-", script="server.1=127.0.0.1:1:2\nsever.2=127.0.0.1:3:4\n", code=1)
+        self.assertIn("-:2: sever.2 is not a server", err)
 
     def test_a_wrong_name_does_not_list_a_large_directory(self):
         client = self.client(1)

@@ -48,7 +48,7 @@ TEST_CASE("a list of commands reads back with all its words") {
       for (auto count = random.below(4); count > 0; --count) command.push_back(append_word(random, line));
     }
     CAPTURE(line);
-    REQUIRE_FALSE(cli::unclosed_quote(line));
+    REQUIRE_NOTHROW(cli::check_quotes(line));
     REQUIRE(cli::commands_of(line, is_test_command) == commands);
   });
 }
@@ -100,7 +100,7 @@ TEST_CASE("an option may stand anywhere and in any form, and a mutated one is re
   });
 }
 
-TEST_CASE("an ACL reads back in the shell, and no entry of a mutated one is dropped without a complaint") {
+TEST_CASE("an ACL reads back in the shell, and a mutated one keeps all its entries or is refused") {
   for_each_seed([](random_input& random) {
     zk::acl_list list;
     std::string text;
@@ -108,13 +108,15 @@ TEST_CASE("an ACL reads back in the shell, and no entry of a mutated one is drop
       if (!text.empty()) text += ",";
       list.push_back(append_acl_entry(random, random.one_of({"ip", "x509"}), random.text("a:=/ ", 0, 6), text));
     }
-    std::vector<std::string> complaints;
-    REQUIRE((cli::parse_acl(text, complaints) == list));
-    REQUIRE(complaints.empty());
+    REQUIRE((cli::parse_acl(text) == list));
     const auto mutated = random.mutated(text);
     CAPTURE(mutated);
-    const auto read = cli::parse_acl(mutated, complaints);
-    REQUIRE((read.size() == split(mutated, ',').size() || !complaints.empty()));
+    try {
+      const auto read = cli::parse_acl(mutated);
+      REQUIRE(read.size() == 1 + static_cast<std::size_t>(std::ranges::count(mutated, ',')));
+    } catch (const cli::command_error& refusal) {
+      REQUIRE_FALSE(refusal.advice.empty());
+    }
   });
 }
 

@@ -69,6 +69,10 @@ std::string advice_for(const refusal& refused, znodes& nodes) try {
     case zk::err::no_auth:
       if (path.starts_with("/zookeeper/ask/")) return "The command ask prints why the actor refuses this client";
       return who_may(path, nodes);
+    case zk::err::invalid_acl:
+      return "An entry has an unknown scheme, or an id that does not fit its scheme. The forms are world:anyone, "
+             "digest:USER:HASH, ip:ADDRESS, sasl:USER, x509:SUBJECT and, after a login, auth:. Schemes are in lower "
+             "case";
     case zk::err::bad_version:
       if (const auto stat = nodes.exists(path))
         return "Its data has version " + std::to_string(stat->version) + " now, its ACL " +

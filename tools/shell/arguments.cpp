@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <optional>
 
 namespace troupe::tools::cli {
@@ -71,6 +72,20 @@ std::optional<char> unclosed_quote(std::string_view line) {
   return {};
 }
 
+void check_quotes(std::string_view line) {
+  if (const auto quote = unclosed_quote(line))
+    throw command_error(std::format("the quote {} is never closed", *quote),
+                        "Close the quote, or put the data into the other kind of quotes");
+  for (const auto& [text, quoted, begin] : split(line)) {
+    if (!quoted) continue;
+    auto rest = line.substr(begin + text.size() + 2);
+    if (rest.starts_with(';')) rest.remove_prefix(1);
+    if (!rest.empty() && !white_space.contains(rest.front()))
+      throw command_error(std::format("text follows the closing quote {} without a space", line[begin]),
+                          "Put the whole word in quotes. Data that contains quotes needs the other kind around it");
+  }
+}
+
 std::vector<words> commands_of(std::string_view line, const std::function<bool(const std::string&)>& is_command) {
   std::vector<words> found(1);
   const auto pieces = split(line);
@@ -113,14 +128,19 @@ arguments::arguments(const words& command, std::string_view options) {
       name.resize(equals);
     }
     if (const auto takes = takes_value(options, name)) {
+      if (!*takes && value) throw command_error(std::format("The option -{} takes no value", name));
       if (*takes && !value) {
         if (++i == command.size()) throw command_error("Missing argument for option: " + name);
         value = command[i];
       }
-      options_[name] = value.value_or("");
+      if (value)
+        set_value(name, *value);
+      else
+        options_[name] = "";
       continue;
     }
     // Letters that stand together; the last one may have its value behind it.
+    if (value) name += "=" + *value;
     std::size_t at = 0;
     while (at < name.size() && takes_value(options, name.substr(at, 1)) == false) ++at;
     const bool last_has_value =
@@ -131,8 +151,14 @@ arguments::arguments(const words& command, std::string_view options) {
       continue;
     }
     for (std::size_t letter = 0; letter < at; ++letter) options_[name.substr(letter, 1)] = "";
-    if (last_has_value) options_[name.substr(at, 1)] = name.substr(at + 1);
+    if (last_has_value) set_value(name.substr(at, 1), name.substr(at + 1 + (name[at + 1] == '=' ? 1 : 0)));
   }
+}
+
+void arguments::set_value(const std::string& option, const std::string& value) {
+  if (!options_.emplace(option, value).second)
+    throw command_error(std::format("The option -{} is given twice", option),
+                        "Give it once. The entries of a list are separated by commas");
 }
 
 std::string arguments::value(const std::string& option, const std::string& otherwise) const {
@@ -155,6 +181,20 @@ void arguments::forgive_slash() {
   if (given_.empty()) return;
   auto& path = given_.front();
   if (path.size() > 1 && path.starts_with('/') && path.ends_with('/')) path.pop_back();
+}
+
+// The words are not printed, because one may be a part of a password.
+void arguments::require_at_most(std::size_t count) const {
+  if (given_.size() <= count) return;
+  throw command_error(std::format("Too many arguments: the command takes {}, and was given {}", count, given_.size()),
+                      "Put a word that contains spaces in quotes. A comment needs a line of its own");
+}
+
+void arguments::require_at_most_one_of(const words& options) const {
+  words found;
+  for (const auto& option : options)
+    if (has(option)) found.push_back(option);
+  if (found.size() > 1) throw command_error(std::format("-{} cannot be combined with -{}", found[0], found[1]));
 }
 
 std::int64_t to_number(const std::string& text, const std::string& what, std::int64_t least, std::int64_t most) {

@@ -36,6 +36,9 @@ std::vector<piece> split(std::string_view line);
 /// The quote that begins a word, and that nothing in the line closes.
 std::optional<char> unclosed_quote(std::string_view line);
 
+/// Throws command_error if `split` would drop a quote, or would end a word at a closing quote that text follows: "/a"/b.
+void check_quotes(std::string_view line);
+
 /// The commands of a line. A ';' that is a word, or ends one, ends a command only if the next word names a command, since zkCli
 /// knows no ';' and people's data have it.
 std::vector<words> commands_of(std::string_view line, const std::function<bool(const std::string&)>& is_command);
@@ -61,8 +64,13 @@ class arguments {
   std::int32_t version() const;  ///< -v, or any
   /// "/a/" as the first argument is "/a": so Tab leaves it.
   void forgive_slash();
+  // These two throw command_error.
+  void require_at_most(std::size_t count) const;
+  void require_at_most_one_of(const words& options) const;
 
  private:
+  void set_value(const std::string& option, const std::string& value);
+
   words given_;  ///< without options and the command's name
   std::map<std::string, std::string> options_;
 };

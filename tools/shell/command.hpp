@@ -8,11 +8,16 @@
 
 namespace troupe::tools::cli {
 
+/// A command that only reads may forgive a slip. Any other would then act on something that the user has not named.
+enum class command_kind { reads, changes };
+
 struct command {
   const char* name;
   const char* usage;    ///< what stands behind the name; of zkCli's commands, in its words
   const char* options;  ///< see class arguments
   std::size_t least;    ///< arguments
+  std::size_t most;
+  command_kind kind;
   const char* help;
   void (*run)(shell&, const arguments&);
 };

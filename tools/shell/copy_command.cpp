@@ -33,9 +33,8 @@ void copy_znodes(znodes& nodes, const std::vector<std::string>& paths, const std
 
 void copy(shell& in, const arguments& given) {
   const auto& from = given[0];
-  auto to = given[1];
+  const auto& to = given[1];
   check_path(from);
-  if (to.size() > 1 && to.ends_with('/')) to += name_of(from);  // into it
   check_path(to);
   if (to == from || to.starts_with(from == "/" ? from : from + "/"))
     throw command_error("cannot copy " + from + " into itself: " + to);

@@ -54,6 +54,7 @@ void rmr(shell& in, const arguments& given) {
 }
 
 void rm(shell& in, const arguments& given) {
+  for (const auto& path : given.all()) check_path(path);
   for (const auto& path : given.all()) {
     if (!given.has("r")) {
       in.nodes().remove(path);

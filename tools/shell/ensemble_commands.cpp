@@ -1,7 +1,9 @@
 /// Who belongs to the ensemble.
 
+#include <format>
 #include <sstream>
 
+#include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "tools/shell/command.hpp"
@@ -30,19 +32,19 @@ std::string connect_string(const std::string& configuration) {
   return version + " " + servers;
 }
 
-/// The servers of a file, as -members takes them.
+/// The servers of a file, as -members takes them. A line that was skipped would remove its server from the ensemble.
 std::string members_of(const std::string& file) {
   const auto text = plain_text(read_file(file));
   if (const auto refusal = zero_byte_refusal(text)) throw command_error(file + " " + *refusal);
-  std::istringstream lines(text);
+  const std::string advice = "Write one line for each server: server.1=HOST:2888:3888;2181";
   std::string members;
-  for (std::string line; std::getline(lines, line);) {
-    const auto begin = line.find("server.");
-    if (begin == std::string::npos || line.find_first_not_of(" \t") != begin) continue;
-    append_item(members, ",", line.substr(begin));
+  for (const auto& line : java_properties(text)) {
+    if (line.key == "version") continue;  // The output of `config` has it.
+    if (!line.key.starts_with("server.") && !line.key.starts_with("group.") && !line.key.starts_with("weight."))
+      throw command_error(std::format("{}:{}: {} is not a server, group or weight", file, line.line, line.key), advice);
+    append_item(members, ",", line.key + "=" + line.value);
   }
-  if (members.empty())
-    throw command_error(file + " names no servers", "Write one line for each server: server.1=HOST:2888:3888;2181");
+  if (members.empty()) throw command_error(file + " names no servers", advice);
   return members;
 }
 

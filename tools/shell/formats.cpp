@@ -9,6 +9,7 @@
 #include "base/plain_text.hpp"
 #include "base/printable.hpp"
 #include "schema/zookeeper_records.hpp"
+#include "tools/shell/arguments.hpp"
 
 namespace troupe::tools::cli {
 
@@ -47,25 +48,22 @@ std::string acl_text(const zk::acl_list& list) {
   return text;
 }
 
-zk::acl_list parse_acl(const std::string& text, std::vector<std::string>& complaints) {
+zk::acl_list parse_acl(const std::string& text) {
   zk::acl_list list;
-  for (std::size_t at = 0; at < text.size();) {
+  for (std::size_t at = 0; at <= text.size();) {
     const auto end = std::min(text.find(',', at), text.size());
     const auto entry = text.substr(at, end - at);
     at = end + 1;
     const auto first = entry.find(':');
     const auto last = entry.rfind(':');
-    if (first == last) {
-      complaints.push_back(entry + " does not have the form scheme:id:perm");
-      continue;
-    }
+    if (first == last)
+      throw command_error((entry.empty() ? "An empty entry" : entry) + " does not have the form scheme:id:perm",
+                          "Write an ACL as in world:anyone:r,sasl:ann:cdrwa. Data that contains spaces needs quotes");
     zk::acl acl{0, {entry.substr(0, first), entry.substr(first + 1, last - first - 1)}};
     for (const char c : entry.substr(last + 1)) {
-      if (const auto bit = zk::parse_permission(c)) {
-        acl.perms |= *bit;
-      } else {
-        complaints.push_back(std::string("Unknown perm type: ") + c);
-      }
+      const auto bit = zk::parse_permission(c);
+      if (!bit) throw command_error(std::string("Unknown perm type: ") + c, "The permissions are the letters cdrwa");
+      acl.perms |= *bit;
     }
     list.push_back(std::move(acl));
   }

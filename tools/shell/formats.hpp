@@ -17,8 +17,8 @@ std::string list_text(const std::vector<std::string>&);
 
 /// Two lines for each entry.
 std::string acl_text(const zk::acl_list&);
-/// "scheme:id:perms,..."; what is not understood is left out, and said in `complaints`.
-zk::acl_list parse_acl(const std::string& text, std::vector<std::string>& complaints);
+/// "scheme:id:perms,...". Throws command_error, because an ACL without one of its entries could lock its owner out.
+zk::acl_list parse_acl(const std::string& text);
 
 /// 16 bytes a line, as hexadecimal numbers and as text, in a frame.
 std::string hex_dump(std::string_view);

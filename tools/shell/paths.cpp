@@ -11,7 +11,9 @@ void check_path(const std::string& path, bool sequential) {
   if (sequential) return check_path(path + "1");
   if (path.size() == 1) return;
   if (path.back() == '/')
-    throw command_error("Path must not end with / character", "You may have meant " + path.substr(0, path.size() - 1));
+    throw command_error("Path must not end with / character",
+                        "A name may be missing after the slash, as with an empty variable. If you mean " +
+                            path.substr(0, path.size() - 1) + " itself, remove the slash");
   const auto refuse = [&](const std::string& reason, std::size_t at) {
     throw command_error("Invalid path string \"" + path + "\" caused by " + reason + " @" + std::to_string(at));
   };

@@ -10,9 +10,17 @@ namespace troupe::tools::cli {
 
 namespace {
 
+/// zkCli takes any word after the path as a request for a watch, also "false" or a second path.
+bool has_watch_word(const shell& in, const arguments& given) {
+  if (given.count() < 2) return false;
+  if (!in.options().like_zkcli && given[1] != "true" && given[1] != "watch" && given[1] != "1")
+    given.require_at_most(1);
+  return true;
+}
+
 /// zkCli 3.4 wrote a watch behind the path: "get /a true".
 bool wants_watch(shell& in, const arguments& given, const std::string& name) {
-  if (given.count() < 2) return given.has("w");
+  if (!has_watch_word(in, given)) return given.has("w");
   const std::string options = name == "get" ? " [-s] [-w]" : " [-w]";
   in.warn("'" + name + " path [watch]' has been deprecated. Please use '" + name + options + " path' instead.");
   return true;
@@ -54,10 +62,11 @@ void ls(shell& in, const arguments& given) {
 
 void ls2(shell& in, const arguments& given) {
   in.warn("'ls2' has been deprecated. Please use 'ls [-s] path' instead.");
-  say_children(in, given[0], in.nodes().list(given[0], given.count() > 1), true);
+  say_children(in, given[0], in.nodes().list(given[0], has_watch_word(in, given)), true);
 }
 
 void get(shell& in, const arguments& given) {
+  given.require_at_most_one_of({"o", "x", "b"});
   const auto& path = given[0];
   const auto found = in.nodes().get(path, wants_watch(in, given, "get"));
   if (given.has("o")) {

@@ -3,6 +3,9 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
+#include <cstring>
+#include <format>
 #include <utility>
 
 #include "base/plain_text.hpp"
@@ -27,7 +30,6 @@ std::optional<std::string> command_lines::add(std::string_view line) {
     if (const auto refusal = zero_byte_refusal(line)) throw command_error("the script " + *refusal);
     line = without_byte_order_mark(line);
   }
-  if (line.ends_with('\r')) line.remove_suffix(1);
   if (!open_quote_) {
     if (is_blank_or_comment(line)) return {};
     first_line_number_ = line_number_;
@@ -58,8 +60,10 @@ std::optional<std::string> script::read() {
 
 std::optional<std::string> script::read_any() {
   for (std::size_t searched = 0;;) {
-    const auto end = text_.find('\n', searched);
+    if (!text_.empty() && std::exchange(follows_cr_, false) && text_.front() == '\n') text_.erase(0, 1);
+    const auto end = text_.find_first_of("\r\n", searched);
     if (end != std::string::npos) {
+      follows_cr_ = text_[end] == '\r';
       auto line = text_.substr(0, end);
       text_.erase(0, end + 1);
       return line;
@@ -72,11 +76,10 @@ std::optional<std::string> script::read_any() {
     shell_.wait_for_input();
     std::array<char, 4096> piece;
     const auto n = ::read(STDIN_FILENO, piece.data(), piece.size());
-    if (n <= 0) {
-      ended_ = true;
-    } else {
-      text_.append(piece.data(), static_cast<std::size_t>(n));
-    }
+    if (n < 0 && errno != EINTR && errno != EAGAIN)
+      throw command_error(std::format("cannot read the script from standard input: {}", std::strerror(errno)));
+    ended_ = n == 0;
+    if (n > 0) text_.append(piece.data(), static_cast<std::size_t>(n));
   }
 }
 

@@ -39,6 +39,7 @@ class script {
   std::string text_;
   command_lines commands_;
   bool ended_ = false;
+  bool follows_cr_ = false;  ///< The last line ended with CR, so an LF that comes next ends no further line.
 };
 
 }  // namespace troupe::tools::cli

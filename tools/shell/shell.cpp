@@ -53,6 +53,12 @@ void shell::run_line(const std::string& line) {
 
 void shell::run_again(const std::string& line) {
   typed.back() = line;
+  try {
+    check_quotes(line);
+  } catch (const command_error& e) {
+    json_ = options_.json;
+    return fail(e);
+  }
   words one;
   for (const auto& piece : split(line)) one.push_back(piece.text);
   const auto is_command = [](const std::string& word) { return find_command(word) != nullptr; };
@@ -78,7 +84,9 @@ void shell::run(const words& given) {
     if (found == nullptr) throw command_error("Command not found: " + command[0], "help lists all commands", 127);
     if (found->run == quit) exit_code_ = before;  // of the command before
     arguments with(command, found->options);
-    if (!options_.like_zkcli && found->run != create) with.forgive_slash();  // there, a number may stand behind it
+    const bool only_reads = found->kind == command_kind::reads;
+    if (only_reads && !options_.like_zkcli) with.forgive_slash();
+    if (!only_reads || !options_.like_zkcli) with.require_at_most(found->most);  // zkCli ignores further words.
     if (with.count() < found->least) throw command_error(std::string(found->name) + " " + found->usage);
     if (found->run != help || !options_.like_zkcli) found->run(*this, with);
   } catch (const seen_enough&) {

@@ -92,6 +92,7 @@ void add_watch(shell& in, const arguments& given) {
 void remove_watches(shell& in, const arguments& given) {
   const auto& path = given[0];
   check_path(path);
+  given.require_at_most_one_of({"c", "d", "p", "r", "a"});
   const std::int32_t type = given.has("c") ? 1 : given.has("d") ? 2 : given.has("p") ? 4 : given.has("r") ? 5 : 3;
   const auto removed = in.current_session().set_watches.remove(in.current_session().on_server(path), type);
   if (removed.empty()) throw refusal(zk::err::no_watcher, path);
@@ -108,6 +109,7 @@ void remove_watches(shell& in, const arguments& given) {
 
 void print_watches(shell& in, const arguments& given) {
   if (given.count() > 0) {
+    if (given[0] != "on" && given[0] != "off") throw command_error("printwatches on|off");
     in.print_watches = given[0] == "on";
   } else {
     in.say("printwatches is " + std::string(in.print_watches ? "on" : "off"));

@@ -11,14 +11,6 @@ namespace troupe::tools::cli {
 
 namespace {
 
-zk::acl_list read_acl_argument(shell& in, const std::string& path, const std::string& text) {
-  std::vector<std::string> complaints;
-  auto acl = parse_acl(text, complaints);
-  for (const auto& one : complaints) in.warn(one);
-  if (acl.empty()) throw refusal(zk::err::invalid_acl, path);
-  return acl;
-}
-
 /// Returns the new znodes.
 std::vector<std::string> create_parents(znodes& nodes, const std::string& path) {
   const auto parent = parent_of(path);
@@ -72,12 +64,13 @@ void create(shell& in, const arguments& given) {
   constexpr std::int64_t longest_ttl_ms = 0xff'ffff'ffff;  // ZooKeeper keeps it in 40 bits
   if (given.has("t")) wanted.ttl_ms = given.number("t", 0, 1, longest_ttl_ms);
   const std::size_t acl_at = given.has("f") ? 1 : 2;
+  given.require_at_most(acl_at + 1);
   if (given.has("f")) {
     wanted.data = read_file(given.value("f"));
   } else if (given.count() > 1) {
     wanted.data = given[1];
   }
-  if (given.count() > acl_at) wanted.acl = read_acl_argument(in, wanted.path, given[acl_at]);
+  if (given.count() > acl_at) wanted.acl = parse_acl(given[acl_at]);
   check_path(wanted.path, wanted.sequential);
   const auto path = given.has("p") ? create_with_parents(in, wanted) : in.nodes().create(wanted);
   in.json() ? in.say_json({{"created", path}}) : in.warn("Created " + path);
@@ -86,6 +79,7 @@ void create(shell& in, const arguments& given) {
 void set(shell& in, const arguments& given) {
   const std::size_t version_at = given.has("f") ? 1 : 2;
   if (given.count() < version_at) throw command_error("set " + std::string(find_command("set")->usage));
+  given.require_at_most(version_at + (given.has("v") ? 0 : 1));
   const auto& path = given[0];
   auto data = given.has("f") ? read_file(given.value("f")) : given[1];
   if (given.has("b")) {
@@ -110,7 +104,7 @@ void set(shell& in, const arguments& given) {
 
 void set_acl(shell& in, const arguments& given) {
   const auto& path = given[0];
-  const auto acl = read_acl_argument(in, path, given[1]);
+  const auto acl = parse_acl(given[1]);
   if (given.has("R")) {
     const auto paths = in.nodes().subtree_paths(path);
     path_batch changes(
@@ -129,6 +123,7 @@ void set_acl(shell& in, const arguments& given) {
 }
 
 void delete_one(shell& in, const arguments& given) {
+  if (given.has("v")) given.require_at_most(1);
   auto version = given.version();
   if (given.count() > 1) {
     in.warn("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.");

@@ -25,10 +25,11 @@ TEST_CASE("a Stat is written as zkCli writes it") {
 }
 
 TEST_CASE("ACLs are read, written, and what is wrong with them is said") {
-  std::vector<std::string> complaints;
-  const auto acl = parse_acl("world:anyone:rzw,digest:bob:hash=:cdrwa,oops", complaints);
-  CHECK(acl_text(acl) == "'world,'anyone\n: rw\n'digest,'bob:hash=\n: cdrwa");
-  CHECK(complaints == std::vector<std::string>{"Unknown perm type: z", "oops does not have the form scheme:id:perm"});
+  CHECK(acl_text(parse_acl("world:anyone:rw,digest:bob:hash=:cdrwa")) ==
+        "'world,'anyone\n: rw\n'digest,'bob:hash=\n: cdrwa");
+  CHECK_THROWS_WITH(parse_acl("world:anyone:rzw"), "Unknown perm type: z");
+  CHECK_THROWS_WITH(parse_acl("world:anyone:r,oops"), "oops does not have the form scheme:id:perm");
+  CHECK_THROWS_WITH(parse_acl("world:anyone:r,"), "An empty entry does not have the form scheme:id:perm");
 }
 
 TEST_CASE("data are shown as hexadecimal numbers and as base64") {

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/common/client_login.hpp"
@@ -135,17 +136,21 @@ class command_line_options {
       if (at_ == given_.size()) throw command_error("no argument found for option " + word);
       return given_[at_++];
     };
+    const auto flag = [&] {
+      if (equals != std::string::npos) throw command_error("the option " + word + " takes no value");
+      return true;
+    };
     name = name.substr(0, equals);
     if (name == "timeout") {
       shell.session.timeout_ms = static_cast<int>(to_number(value(), "-timeout", 1, 1'000'000'000));
     } else if (name == "r") {
-      shell.session.read_only = true;
+      shell.session.read_only = flag();
     } else if (name == "waitforconnection") {
-      shell.session.patient = true;
+      shell.session.patient = flag();
     } else if (name == "json") {
-      shell.json = true;
+      shell.json = flag();
     } else if (name == "stop-at-error" || name == "e") {
-      shell.stop_at_error = true;
+      shell.stop_at_error = flag();
     } else if (name == "client-configuration") {
       client_configuration_ = value();
     } else if (name == "jaas") {
@@ -174,9 +179,9 @@ class command_line_options {
 
 void run_given(shell& in, const words& command) {
   // One word with blanks is a line, which the user has quoted for the calling shell.
-  if (command.size() == 1 && command[0].find_first_of(" \n;") != std::string::npos && !in.options().like_zkcli) {
+  if (command.size() == 1 && command[0].find_first_of(" \t\r\n;") != std::string::npos && !in.options().like_zkcli) {
     command_lines lines;
-    for (const auto& one : troupe::split(command[0], '\n')) {
+    for (const auto& one : troupe::split(plain_text(command[0]), '\n')) {
       if (const auto line = lines.add(one)) in.run_line(*line);
       if (in.done() || (in.options().stop_at_error && in.exit_code() != 0)) return;
     }
