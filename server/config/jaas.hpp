@@ -31,7 +31,7 @@ struct jaas_section {
 };
 
 /// An empty section if the text has none of this name. `${name}` in a value stands for that property. Throws
-/// std::runtime_error, which names `file`, for an undefined property or an unfinished string.
+/// std::runtime_error, which names `file`, for an undefined property, and for text that does not follow Java's grammar.
 jaas_section parse_jaas(std::string_view text, const std::string& file, std::string_view section,
                         const system_properties& = {});
 jaas_section read_jaas(const std::filesystem::path& file, std::string_view section, const system_properties& = {});

@@ -14,8 +14,9 @@ using namespace troupe;
 TEST_CASE("the users of the section Server are taken, whatever else the file has") {
   const auto found = parse_jaas(
       "/* ours */\nClient { x required user_no=\"a\"; };\n"
-      "Server {\n  org.apache.zookeeper.server.auth.DigestLoginModule required  # all of them\n"
+      "Server {\n  org.apache.zookeeper.server.auth.DigestLoginModule required  /* all */ / all of them\n"
       "    user_ann=\"her \\\"password\\\"\"\n    // user_old=\"x\"\n    user_bob = \"\";\n};\nQuorumServer { x "
+      "required "
       "user_q=\"q\"; };",
       "jaas.conf", "Server");
   CHECK(found.users() == tree::sasl_users{{"ann", "her \"password\""}, {"bob", ""}});
@@ -23,19 +24,52 @@ TEST_CASE("the users of the section Server are taken, whatever else the file has
 
 TEST_CASE("a JAAS file has Java's quoted keys, escapes and properties, and the last value of an option applies") {
   const auto found = parse_jaas(
-      R"(Server { x required "user_eve@x"="a\tb\101\351" user_bob='{' user_ann="old" user_ann="${pw}${/}$"; };)", "f",
+      R"(Server { x required "user_eve@x"="a\tb\101\351" user_bob="{" user_ann="old" user_ann="${pw}${/}$"; };)", "f",
       "Server", {{"pw", "new"}, {"other", "unused"}});
   CHECK(found.users() == tree::sasl_users{{"ann", "new/$"}, {"bob", "{"}, {"eve@x", "a\tbA\xc3\xa9"}});
   CHECK(found.used_properties == system_properties{{"pw", "new"}});
-  CHECK_THROWS_WITH(parse_jaas("Server { x user_ann=\"${pw}\"; };", "f", "Server"),
+  CHECK_THROWS_WITH(parse_jaas("Server { x required user_ann=\"${pw}\"; };", "f", "Server"),
                     doctest::Contains("f: user_ann refers to the undefined property ${pw}"));
-  CHECK_THROWS_WITH(parse_jaas("Server {\n x user_ann=\"a; };", "f", "Server"), doctest::Contains("f:2: the string"));
+  CHECK_THROWS_WITH(parse_jaas("Server {\n x required user_ann=\"a; };", "f", "Server"),
+                    doctest::Contains("f:2: the string"));
+}
+
+TEST_CASE("a slip in a JAAS file is refused with its line and its cause, and without a word of the file") {
+  const std::string start = "Server {\n x required\n user_ann=\"first\"\n";
+  const std::pair<const char*, const char*> slips[] = {
+      {";user_bob=\"secret\";\n};", "a comment begins with //"},
+      {"#user_bob=\"secret\"\n;};", "write // instead"},
+      {"user_super=\n user_bob=\"secret\";};", "expected a value after ="},
+      {"user_bob=my secret;};", "double quotes"},
+      {"user_bob='secret';};", "double quotes"},
+      {"user_bob=1secret;};", "double quotes"},
+      {"user_bob=a/secret\n;};", "double quotes"},
+      {"user_bob=/secret\n x;};", "double quotes"},
+      {"user_bob=\"secret\n;};", "closing quote"},
+      {"user_bob=\"secret\"\n};", "; after the last option"},
+      {"user_bob=\"secret\xfc\";};", "not UTF-8"},
+      {"\xc2\xa0user_bob=\"secret\";};", "no-break space"},
+      {"user_bob=\"${empty}\";};", "is empty"},
+      {";}; Server { x required user_bob=\"secret\"; };", "the same name"},
+      {";}; /* Client { };", "closing */"},
+  };
+  for (const auto& [rest, cause] : slips) {
+    CAPTURE(rest);
+    std::string message;
+    try {
+      parse_jaas(start + rest, "f", "Server", {{"empty", ""}});
+    } catch (const std::runtime_error& e) {
+      message = e.what();
+    }
+    CHECK_MESSAGE((message.starts_with("f:4: ") && message.contains(cause) && !message.contains("secret")), message);
+  }
+  CHECK(parse_jaas(start + "/user_bob=\"second\"\n;};", "f", "Server").users() == tree::sasl_users{{"ann", "first"}});
 }
 
 TEST_CASE("a file of users that names none is refused with the reason") {
   node_config config;
   config.sasl_users = std::filesystem::temp_directory_path() / ("troupe-jaas-" + std::to_string(::getpid()));
-  for (const auto* text : {"", "Client { user_ann=\"x\"; };", "Server { user_ann"}) {
+  for (const auto* text : {"", "Client { x required user_ann=\"x\"; };", "Server { x required; };"}) {
     std::ofstream(config.sasl_users) << text;
     CHECK_THROWS_WITH(sasl_credentials_of(config), doctest::Contains("names no user: its section Server"));
   }
