@@ -27,7 +27,8 @@ std::size_t edit_distance(const std::string& from, const std::string& to) {
 
 std::string did_you_mean(const std::string& word, const std::set<std::string>& known) {
   const std::string* best = nullptr;
-  auto limit = 2 + word.size() / 3;
+  // With more changes, a hint would name another thing: http-certificate for peer-certificate.
+  auto limit = std::min<std::size_t>(2 + word.size() / 3, 3);
   for (const auto& candidate : known) {
     const auto distance = edit_distance(word, candidate);
     if (distance >= limit) continue;

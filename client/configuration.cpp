@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/ini_syntax.hpp"
 #include "base/plain_text.hpp"
 #include "base/secret_file.hpp"
 
@@ -140,7 +141,8 @@ caf::actor_system_config& configure(caf::actor_system_config& config, int argc, 
     else
       arguments.push_back(argument);
   }
-  std::istringstream text(file.empty() ? file : plain_syntax(text_in(file)));
+  std::istringstream text(file.empty() ? file : plain_syntax(text_in(file)) + "\n\n");
+  if (const auto error = ini_syntax_error(text.str())) throw std::invalid_argument(file + ":" + *error);
   std::istringstream copy(text.str());
   if (const auto unchecked = caf::actor_system_config::parse_config(copy)) read_section(*unchecked);
   if (const auto error = config.parse(std::move(arguments), text))

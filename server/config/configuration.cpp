@@ -5,8 +5,10 @@
 #include <caf/dictionary.hpp>
 #include <caf/expected.hpp>
 #include <caf/pec.hpp>
+#include <format>
 #include <sstream>
 
+#include "base/ini_syntax.hpp"
 #include "base/nesting.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
@@ -19,35 +21,17 @@
 namespace troupe {
 namespace {
 
-/// What is forgotten most: quotes. `line` has a value without them.
-bool lacks_quotes(const std::string& line) {
-  const auto equals = line.find('=');
-  const auto value = equals == std::string::npos ? equals : line.find_first_not_of(" \t", equals + 1);
-  return value != std::string::npos && std::string_view("\"'=[{").find(line[value]) == std::string_view::npos;
-}
-
+/// For what ini_syntax_error() leaves to CAF, such as a number that is too large.
 std::string syntax_error(const caf::error& e, const std::string& name, const std::string& text) {
-  std::int64_t line = 0, column = 0;
+  std::int64_t line = 0;
   if (e.context().match_elements<caf::settings>()) {
-    const auto& at = e.context().get_as<caf::settings>(0);
-    line = caf::get_or(at, "line", line);
-    column = caf::get_or(at, "column", column);
+    line = caf::get_or(e.context().get_as<caf::settings>(0), "line", line);
     // CAF does not count an empty first line, which is also what remains of a comment.
     if (text.starts_with('\n')) ++line;
   }
-  const auto code = static_cast<caf::pec>(e.code());
-  const bool ended = code == caf::pec::unexpected_newline && column <= 1 && line > 1;  // the line before this place
-  if (ended) --line;
-  std::istringstream all(text);
-  std::string wrong;
-  for (auto left = line; left > 0; --left) std::getline(all, wrong);
-  if (ended) column = static_cast<std::int64_t>(wrong.size()) + 1;
-  std::string what = to_string(code);
-  std::replace(what.begin(), what.end(), '_', ' ');
-  return name + ":" + std::to_string(line) + ": syntax error at column " + std::to_string(column) + " (" + what + ")" +
-         (lacks_quotes(wrong)
-              ? "; every value except numbers, durations such as 500ms or 5min, true and false needs double quotes"
-              : "");
+  std::string what = to_string(static_cast<caf::pec>(e.code()));
+  std::ranges::replace(what, '_', ' ');
+  return std::format("{}:{}: syntax error: {}", name, line, what);
 }
 
 }  // namespace
@@ -110,9 +94,11 @@ node_actor_config::node_actor_config() { set("scheduler.policy", caf::atom("shar
 configuration_result parse_configuration(const std::string& bytes, const std::string& name,
                                          const std::filesystem::path& directory, node_actor_config& caf,
                                          const std::vector<std::string>& settings) {
-  const std::string text = plain_syntax(plain_text(bytes));
+  // CAF overlooks an error in the last character of its input.
+  const std::string text = plain_syntax(plain_text(bytes)) + "\n\n";
   if (const auto foreign = foreign_encoding(text)) return {{}, {name + ":" + *foreign}};
   if (is_nested_too_deeply(text)) return {{}, {name + ": " + nesting_refusal}};
+  if (const auto error = ini_syntax_error(text)) return {{}, {name + ":" + *error}};
   std::istringstream first(text);
   std::istringstream second(text);
   auto content = caf::actor_system_config::parse_config(first);

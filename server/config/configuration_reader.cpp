@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/did_you_mean.hpp"
+#include "base/ini_syntax.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "cluster/members/members_record.hpp"
@@ -35,6 +36,22 @@ std::string wanted(const std::string& type) {
   return "a " + type;
 }
 
+std::string hint_for_key(const std::string& key) {
+  std::set<std::string> known;
+  for (const auto& row : keys::node_keys()) known.insert(row.name);
+  constexpr std::string_view former_prefix = "link-";
+  if (!key.starts_with(former_prefix)) return did_you_mean(key, known);
+  for (const std::string prefix : {"peer-", "peer-tls-"})
+    if (const auto now = prefix + key.substr(former_prefix.size()); known.contains(now)) return "; write '" + now + "'";
+  return "; the keys of peer connections begin with 'peer-'";
+}
+
+/// A rejected super-digest is usually the password itself.
+std::string found_text(const keys::key<node_config>& row, const caf::config_value& value) {
+  if (!row.is_hidden && row.name != "super-digest") return " (found " + value_text(value) + ")";
+  return caf::holds_alternative<std::string>(value) ? "" : "; a password needs double quotes";
+}
+
 /// One pass over a parsed file.
 class reader {
  public:
@@ -42,9 +59,6 @@ class reader {
       : file_(std::move(file)), lines_(std::move(lines)), options_(options) {}
 
   configuration_result read(const caf::settings& content, const std::filesystem::path& directory) {
-    for (const auto& [key, where] : lines_.lines) {
-      if (where.size() > 1) wrong(key, "'" + key + "' is set twice; first on line " + std::to_string(where.front()));
-    }
     for (const auto& [name, value] : content) {
       const auto* group = caf::get_if<dictionary>(&value);
       if (group == nullptr) {
@@ -70,11 +84,9 @@ class reader {
       const auto* row = keys::find_key(keys::node_keys(), key);
       const std::string full = "troupe." + key;
       if (row == nullptr) {
-        std::set<std::string> known;
-        for (const auto& other : keys::node_keys()) known.insert(other.name);
-        wrong(full, "unknown key '" + key + "' in group 'troupe'" + did_you_mean(key, known));
+        wrong(full, "unknown key '" + key + "' in group 'troupe'" + hint_for_key(key));
       } else if (const auto complaint = row->parse(value, result_.config)) {
-        wrong(full, "'" + key + "' must be " + *complaint + " (found " + value_text(value) + ")");
+        wrong(full, "'" + key + "' must be " + *complaint + found_text(*row, value));
       } else {
         set_.insert(row->name);
       }
@@ -262,11 +274,20 @@ class reader {
 
 /// Nothing unless the line is one KEY=VALUE in the file's syntax.
 std::optional<std::pair<std::string, caf::config_value>> parse_setting(const std::string& line) {
-  std::istringstream text("[troupe]\n" + plain_syntax(plain_text(line)) + "\n");
+  std::istringstream text("[troupe]\n" + plain_syntax(plain_text(line)) + "\n\n");
+  if (ini_syntax_error(text.view())) return std::nullopt;
   const auto one = caf::actor_system_config::parse_config(text);
   const auto group = one ? caf::get_if<dictionary>(&*one, "troupe") : caf::none;
   if (!group || group->size() != 1) return std::nullopt;
   return *group->begin();
+}
+
+/// It omits the value, which may be a password.
+std::string refusal_of_setting(const std::string& line) {
+  const auto error = ini_syntax_error(plain_syntax(plain_text(in_file_syntax(line))));
+  return "--set=" + key_of_setting(line) +
+         ": is not KEY=VALUE, with a plain value or one as in the configuration file" +
+         (error ? error->substr(error->find(':')) : "");
 }
 
 }  // namespace
@@ -317,7 +338,7 @@ std::vector<std::string> override_settings(const std::vector<std::string>& lines
     }
     const auto setting = parse_setting(in_file_syntax(line));
     if (!setting) {
-      errors.push_back("--set=" + line + ": is not KEY=VALUE, with a plain value or one as in the configuration file");
+      errors.push_back(refusal_of_setting(line));
       continue;
     }
     const auto& [key, value] = *setting;

@@ -21,8 +21,8 @@ class scanner {
         skip_comment();
       } else if (peek() == '[') {
         next();
+        while (!at_end() && (peek() == ' ' || peek() == '\t')) next();
         group_ = name();
-        next();  // the closing bracket
       } else if (in_name(peek())) {
         const int line = line_;
         const std::string key = name();

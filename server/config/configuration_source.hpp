@@ -1,6 +1,5 @@
 #pragma once
-/// The bytes of a configuration file, and where each key of it stands. CAF's parser keeps no lines, and of a key that is set twice it
-/// silently keeps the first; this small scanner of the same syntax tells both.
+/// The bytes of a configuration file, and where each key of it stands. CAF's parser keeps no lines, so a small scanner finds them.
 
 #include <filesystem>
 #include <map>

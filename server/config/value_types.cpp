@@ -8,6 +8,16 @@ namespace {
 
 constexpr std::int64_t ns_per_ms = 1'000'000;
 
+/// A node would create a folder of that very name, and serve an empty tree beside the real data.
+problem refusal_of_path(std::string_view path) {
+  bool has_variable = path.contains("${") || path.contains("$(");
+  for (const auto& name : split(path, '/')) has_variable |= name.size() > 1 && name.starts_with('$');
+  if (has_variable || path.starts_with('~'))
+    return "a path that is written out, because ~ and variables are not expanded";
+  if (path.starts_with(' ') || path.ends_with(' ')) return "a path without blanks around it";
+  return {};
+}
+
 }  // namespace
 
 problem byte_size::parse(const caf::config_value& value, std::size_t& to) const {
@@ -107,6 +117,7 @@ problem super_digest::parse(const caf::config_value& value, std::string& to) {
 problem file_path::parse(const caf::config_value& value, std::filesystem::path& to) const {
   std::string text;
   if (auto wrong = string_value{expected}.parse(value, text)) return wrong;
+  if (auto wrong = refusal_of_path(text)) return wrong;
   to = text;
   return {};
 }
@@ -120,6 +131,8 @@ void file_path::make_absolute(std::filesystem::path& path, const std::filesystem
 problem path_list::parse(const caf::config_value& value, std::vector<std::filesystem::path>& to) const {
   std::vector<std::string> texts;
   if (auto wrong = string_list{expected}.parse(value, texts)) return wrong;
+  for (const auto& text : texts)
+    if (const auto wrong = refusal_of_path(text)) return "a list in which each entry is " + *wrong;
   to.assign(texts.begin(), texts.end());
   return {};
 }

@@ -65,7 +65,8 @@ class KeyStores(CertificateTest):
                 self.assertIsNone(self.served_by())
                 self.page("https").wait_for("troupe_leading", equal=1)
                 self.stop()
-        for store, password, why in ("keys.jks", "wrong", "the password is wrong"), ("keys.jks", "", "without a password"):
+        for store, password, why in ("keys.jks", "wrong", "the password is wrong"), ("keys.jks", "", "without a password"), \
+                ("keys.jks", "padded ", "ends with a blank"):
             conf = self.configure(self.with_tls(store, f'tls-key-password = "{password}"'))
             self.assert_refused(harness.run("node", f"--config-file={conf}"), store, why)
         self.log_file.unlink()

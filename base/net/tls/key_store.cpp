@@ -8,6 +8,7 @@
 
 #include "base/net/io/tls_stream.hpp"
 #include "base/pem_text.hpp"
+#include "base/secret_file.hpp"
 
 namespace troupe::tls {
 namespace {
@@ -66,8 +67,10 @@ key_ptr own_key(EVP_PKEY* key) {
 
 void reject_password(const std::string& password) {
   ERR_clear_error();
-  throw password_error(password.empty() ? "cannot be opened without a password"
-                                        : "the password is wrong, or the file is corrupt");
+  if (password.empty()) throw password_error("cannot be opened without a password");
+  if (password != secret_text(password))
+    throw password_error("the password begins or ends with a blank, and does not open the file: remove the blanks");
+  throw password_error("the password is wrong, or the file is corrupt");
 }
 
 key_store parse_key_store(std::string_view bytes, const std::string& password, store_part part) {

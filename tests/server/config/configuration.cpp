@@ -210,14 +210,71 @@ TEST_CASE("a missing data directory is named") {
   CHECK(contains(result.errors[0], "'data-dir' is missing"));
 }
 
-TEST_CASE("a syntax error is told with its line") {
-  CHECK(contains(complaint("tick = = 1"), "node.conf:3: syntax error at column"));
-  for (const auto* line : {"min-free-space = 50GiB", "pid-file = /run/x", "console = yes\ntick = 1s"}) {
-    CHECK(contains(complaint(line), "node.conf:3: syntax error at column"));
-    CHECK(
-        contains(complaint(line),
-                 "; every value except numbers, durations such as 500ms or 5min, true and false needs double quotes"));
+TEST_CASE("a syntax error is told with its line and its cause") {
+  const std::pair<const char*, const char*> slips[] = {
+      {"min-free-space = 50GiB", "need double quotes"},
+      {"pid-file = /run/x", "need double quotes"},
+      {"tick = 1min30s", "one whole number with one of the units"},
+      {"tick = 5 seconds", "one whole number with one of the units"},
+      {"max-connections = 20,000", "without commas"},
+      {"backup = {to = \"b\", keep = 20,000}", "without commas"},
+      {"console = yes\ntick = 1s", "true or false"},
+      {"// tick = 1s", "a comment begins with ; or #"},
+      {"tick = 1s // short", "a comment begins with ; or #"},
+      {"tick: 1s", "'=' must follow the key 'tick'"},
+      {"tick =", "the value is missing"},
+      {"id = 1 tick = 1s", "one key per line"},
+      {"id = 99999999999999999999", "overflow"},
+      {"ensemble = \"a", "lacks its closing quote"},
+      {"ensemble = \"a\\b\"", "single backslash"},
+      {"members = [{id = 1 address = \"a:1\"}]", "a comma is missing"},
+      {"plugins = [\"a\" \"b\"]", "a comma is missing"},
+      {"members = [\n{id = 1, address = \"a:1\"},", "the list of 'members' is never closed"},
+      {"members = [\n{id = 1, address = \"a:1\"}\ntick = 1s", "the list of 'members' is never closed"},
+      {"plugins = [\"a\",\n[scheduler]", "the list of 'plugins' is never closed"},
+      {"backup = {to = \"b\"\ntick = 1s", "a map of 'backup' is never closed"},
+  };
+  for (const auto& [lines, cause] : slips) {
+    const auto message = complaint(lines);
+    CHECK_MESSAGE((message.starts_with("node.conf:3: syntax error: ") && contains(message, cause)), lines, ": ",
+                  message);
   }
+}
+
+TEST_CASE("a group or a value that CAF would drop in silence is refused") {
+  CHECK(contains(complaint("[troupe]\nenforce-auth-schemes = [\"sasl\""), "node.conf:4: syntax error"));
+  CHECK(contains(complaint("members = [{id = 1, address = \"a:1\", id = 2, address = \"b:1\"}]"),
+                 "'troupe.members[1].id' is set twice"));
+  CHECK(contains(complaint("id = 1\n[ troupe ]\nid = 2"), "node.conf:5: 'troupe.id' is set twice"));
+  CHECK(contains(complaint("backup = {to = \"a\"}\n[troupe.backup]\nto = \"b\""), "'troupe.backup' is set twice"));
+}
+
+TEST_CASE("no error prints a password") {
+  for (const auto* line :
+       {"tls-key-password = 12345678", "tls-key-password = x12345678", "super-digest = \"super:12345678\""})
+    CHECK_FALSE(contains(complaint(line), "12345678"));
+  CHECK(contains(complaint("tls-key-password = 12345678"), "needs double quotes"));
+  node_actor_config caf;
+  const auto errors = parse_configuration("", "f", "/", caf, {"tls-key-password=\"12345678"}).errors;
+  CHECK(contains(errors.at(0), "closing quote"));
+  CHECK_FALSE(contains(errors.at(0), "12345678"));
+}
+
+TEST_CASE("a hint never names the key of another port") {
+  CHECK(complaint("link-certificate = \"a\"").ends_with("; write 'peer-tls-certificate'"));
+  CHECK(complaint("link-secret = \"a\"").ends_with("; write 'peer-secret'"));
+  CHECK_FALSE(contains(complaint("node-certificate = \"a\""), "did you mean"));
+}
+
+TEST_CASE("a path that only a shell would expand is refused") {
+  for (const std::string path : {"~/troupe", "~", "${DATA_DIR}", "/data/$HOST/a", "/data-$(POD)", "/data "}) {
+    CAPTURE(path);
+    CHECK(contains(parse("[troupe]\ndata-dir = \"" + path + "\"\n").errors.at(0),
+                   "node.conf:2: 'data-dir' must be a path"));
+    CHECK(contains(complaint("backup = {to = \"" + path + "\"}"), "'to' is a path"));
+    CHECK(contains(complaint("plugins = [\"" + path + "\"]"), "each entry is a path"));
+  }
+  CHECK(parse("[troupe]\ndata-dir = \"/mnt/c$/a~\"\n").errors.empty());
 }
 
 TEST_CASE("the line of a syntax error is right in a file that begins with a comment or an empty line") {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/ini_syntax.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "migration/operations/cut_over.hpp"
@@ -15,9 +16,9 @@ namespace troupe::migration {
 
 node_conf_draft node_conf_draft::parse(const std::string& text, const std::filesystem::path& file,
                                        const std::map<std::string, std::string>& generated) {
-  std::istringstream input(plain_syntax(plain_text(text)));
+  std::istringstream input(plain_syntax(plain_text(text)) + "\n\n");
   const auto content = caf::actor_system_config::parse_config(input);
-  if (!content) {
+  if (!content || ini_syntax_error(input.view())) {
     node_actor_config caf;
     throw refused(joined(parse_configuration(text, file.string(), file.parent_path(), caf).errors, "\n"));
   }
