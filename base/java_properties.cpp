@@ -2,6 +2,7 @@
 
 #include <kj/encoding.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cstdlib>
 #include <sstream>
@@ -15,10 +16,11 @@ namespace {
 
 constexpr std::string_view blanks = " \t\f";
 
+/// As Java's String.trim(), which ZooKeeper applies.
 std::string trimmed(const std::string& text) {
-  const auto first = text.find_first_not_of(blanks);
-  if (first == std::string::npos) return {};
-  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
+  const auto is_visible = [](unsigned char c) { return c > ' '; };
+  const auto first = std::find_if(text.begin(), text.end(), is_visible);
+  return {first, std::max(first, std::find_if(text.rbegin(), text.rend(), is_visible).base())};
 }
 
 std::string without_indentation(const std::string& line) {
@@ -129,7 +131,7 @@ std::vector<java_property> java_properties(std::string_view text) {
   for (std::string line; std::getline(lines, line);) {
     const int begins_on = ++number;
     line = without_indentation(line);
-    if (line.empty() || line.front() == '#' || line.front() == '!') continue;
+    if (line.empty() || line == "\\" || line.front() == '#' || line.front() == '!') continue;
     for (std::string next; goes_on(line) && std::getline(lines, next); ++number) {
       line.pop_back();
       line += without_indentation(next);

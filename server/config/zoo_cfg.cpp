@@ -198,7 +198,15 @@ void read_dynamic_file(translation& to) {
   if (const auto dynamic = to.text("dynamicConfigFile"); !dynamic.empty()) to.read_file(to.locate(dynamic));
 }
 
+/// An empty value, as from an unset variable, must not open a port to all addresses or make a member standalone.
+void refuse_empty_values(translation& to) {
+  for (const auto* key : {"clientPortAddress", "secureClientPortAddress", "dynamicConfigFile"})
+    if (const auto* given = to.find(key); given != nullptr && given->value.empty())
+      to.refuse(*given, "the value is missing: add it, or remove the line");
+}
+
 void translate_all(translation& to) {
+  refuse_empty_values(to);
   read_dynamic_file(to);
   if (!to.errors.empty()) return;
   const auto self = translate_ensemble(to);

@@ -131,6 +131,9 @@ void translate_enforced_schemes(translation& to) {
     to.set_list("enforce-auth-schemes", schemes, "enforce.auth.schemes");
     if (std::find(schemes.begin(), schemes.end(), "sasl") != schemes.end())
       report_missing_logins(to, *to.find("enforce.auth.schemes"));
+  } else if (!schemes.empty() && to.find("enforce.auth.enabled") == nullptr) {
+    to.ignore(*to.find("enforce.auth.schemes"),
+              "the list is not enforced; it needs enforce.auth.enabled=true, as in ZooKeeper");
   }
 }
 

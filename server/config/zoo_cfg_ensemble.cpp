@@ -1,8 +1,10 @@
 /// The data directory, the members and this node's id.
 
+#include <format>
 #include <sstream>
 #include <utility>
 
+#include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
 #include "cluster/members/server_line.hpp"
@@ -37,6 +39,19 @@ std::filesystem::path locate_data(const translation& to, const std::string& path
   return from_here;
 }
 
+/// A folder that is missing under a doubtful name would give an empty tree beside the real data.
+void guard_missing_directory(translation& to, const property& given, const std::filesystem::path& data) {
+  if (is_present(data / "troupe") || is_present(data / "version-2")) return;
+  const auto& name = given.value;
+  // ZooKeeper reads the bytes of UTF-8 as ISO 8859-1.
+  if (const auto other = locate_data(to, latin1_to_utf8(name)); other != data && is_present(other))
+    to.refuse(given, std::format("ZooKeeper reads this name as {}, which exists: rename that folder", other.string()));
+  else if (name.find_first_of("~\"'") == 0 || name.contains("${") || name.contains(" #") || name.contains("\t#"))
+    to.refuse(
+        given,
+        "write the path out, because ~, variables and quotes are not expanded. A comment needs a line of its own");
+}
+
 /// Returns ZooKeeper's dataDir.
 std::filesystem::path translate_directory(translation& to) {
   const auto* given = to.find("dataDir");
@@ -45,6 +60,7 @@ std::filesystem::path translate_directory(translation& to) {
     return {};
   }
   auto data = locate_data(to, given->value);
+  guard_missing_directory(to, *given, data);
   const auto ours = (data / "troupe").string();
   to.set_text("data-dir", ours, "dataDir");
   to.copy_flag("db.autocreate", "auto-bootstrap");
@@ -100,11 +116,14 @@ server_lines read_servers(translation& to) {
   for (const auto* line : to.find_all("server.")) {
     const auto id = parse_number(line->key.substr(line->key.find('.') + 1));
     const auto server = parse_server_line(line->value);
-    if (!id || !server) {
+    // A second separator or a quote would become a part of the host's name.
+    if (!id || !server || server->address.host.find_first_of("=\"'$#") != std::string::npos) {
       to.refuse(*line, "must have the form server.1=host:2888:3888, with an optional :observer or ;2181");
     } else if (*id < 0 || *id > 255) {
       to.refuse(*line,
                 "servers have ids from 0 to 255: change the id of this server on all nodes and in its file myid");
+    } else if (servers.contains(*id)) {
+      to.refuse(*line, std::format("another line has the id {} too: give each server its own id", *id));
     } else if (*id == node_of_server_zero && servers.contains(0)) {
       to.refuse(*line, "server.0 takes this id: change the id of either server on all nodes and in its file myid");
     } else {
@@ -170,6 +189,12 @@ std::optional<std::int64_t> read_myid(translation& to, const std::filesystem::pa
   std::istringstream text(plain_text(bytes.text));
   std::string word;
   text >> word;
+  // A script that appends the id at each run leaves no doubt.
+  for (std::string further; text >> further;) {
+    if (further == word) continue;
+    word += " " + further;
+    break;
+  }
   const auto id = parse_number(word);
   if (!id)
     to.errors.push_back(file.string() + ": must hold the number of this node's server line, has \"" + word + "\"");
@@ -194,13 +219,19 @@ ensemble_facts translate_ensemble(translation& to) {
   const bool may_be_standalone = to.is_true("standaloneEnabled", true);
   const bool listens_everywhere = to.is_true("quorumListenOnAllIPs");
   const auto* peer_type = to.find("peerType");
+  const auto role = peer_type != nullptr ? lower_case(peer_type->value) : "participant";
+  if (role != "observer" && role != "participant") to.refuse(*peer_type, "must be observer or participant");
   const bool has_reconfig = to.is_true("reconfigEnabled");
   to.set_flag("reconfig", has_reconfig, "reconfigEnabled");
   to.set_flag("members-from-file", !has_reconfig, "reconfigEnabled");
   ensemble_facts facts;
   facts.is_standalone = servers.empty() || (servers.size() == 1 && may_be_standalone && !has_data_of_member(data));
   if (!data.empty()) guard_zookeeper_data(to, data, facts.is_standalone);
-  if (servers.empty()) return facts;
+  if (servers.empty()) {
+    if (!may_be_standalone && !to.is_overridden("members"))
+      to.refuse(*to.find("standaloneEnabled"), "there is no server line: add a line server.N for each member");
+    return facts;
+  }
   if (!facts.is_standalone) translate_members(to, servers);
   const auto id = read_myid(to, data / "myid", servers);
   if (!id) return facts;
@@ -216,7 +247,7 @@ ensemble_facts translate_ensemble(translation& to) {
     if (parse_number(line->key.substr(line->key.find('.') + 1)) == id) facts.server_line = line;
   if (!facts.is_standalone && listens_everywhere)
     to.set_text("peer-address", endpoint{"0.0.0.0", self.address.port}.text(), "quorumListenOnAllIPs");
-  if (peer_type != nullptr && (lower_case(peer_type->value) == "observer") != self.observer)
+  if (peer_type != nullptr && (role == "observer") != self.observer)
     to.ignore(*peer_type, "server." + std::to_string(*id) +
                               " specifies the other role, and that line takes precedence, as in ZooKeeper");
   return facts;

@@ -34,7 +34,9 @@ void translate_negotiation(translation& to, const std::string& theirs, const std
   const auto highest = to.text(theirs + "protocol");
   const auto enabled_key = theirs + "enabledProtocols";
   auto protocols = split_list(to.text(enabled_key, highest == "TLSv1.2" ? highest : ""));
-  const auto is_obsolete = [](const std::string& name) { return name != "TLSv1.2" && name != "TLSv1.3"; };
+  const auto is_obsolete = [](const std::string& name) {
+    return name == "TLSv1" || name == "TLSv1.1" || name.starts_with("SSLv");
+  };
   // Java disables the older versions too. A list of nothing else is left for the key's own check to refuse.
   if (!std::all_of(protocols.begin(), protocols.end(), is_obsolete)) std::erase_if(protocols, is_obsolete);
   if (!protocols.empty()) to.set_list(ours + "protocols", protocols, enabled_key);

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <caf/timespan.hpp>
 #include <cctype>
+#include <format>
 #include <stdexcept>
 #include <utility>
 
 #include "base/java_properties.hpp"
 #include "base/plain_text.hpp"
 #include "base/text.hpp"
+#include "cluster/members/server_line.hpp"
 #include "server/config/configuration_reader.hpp"
 #include "server/config/key_reference.hpp"
 #include "server/config/zoo_cfg_keys.hpp"
@@ -23,6 +25,40 @@ bool is_secret(const std::string& key) { return lower_case(key).ends_with("passw
 bool is_java_int_or_boolean(const std::string& value) {
   if (const auto number = parse_number(value)) return std::in_range<std::int32_t>(*number);
   return lower_case(value) == "true" || lower_case(value) == "false";
+}
+
+std::string comment_advice(const std::string& value) {
+  return value.contains('#') ? ": a comment needs a line of its own" : "";
+}
+
+/// One letter is added, dropped or changed, or two neighbours are swapped. Equal words count too.
+bool is_within_one_typo(std::string_view one, std::string_view other) {
+  while (!one.empty() && !other.empty() && one.front() == other.front()) {
+    one.remove_prefix(1);
+    other.remove_prefix(1);
+  }
+  while (!one.empty() && !other.empty() && one.back() == other.back()) {
+    one.remove_suffix(1);
+    other.remove_suffix(1);
+  }
+  if (one.size() == 2 && other.size() == 2) return one[0] == other[1] && one[1] == other[0];
+  return one.size() <= 1 && other.size() <= 1;
+}
+
+/// The honoured key that an unknown one misspells; empty if there is none. Vendors add keys, so other unknown keys are only reported.
+std::string misspelled_key(const property& unknown) {
+  if (parse_server_line(unknown.value)) return "server.N";
+  const auto given = lower_case(unknown.key);
+  for (const auto& row : key_rows()) {
+    if (row.what != verdict::honoured) continue;
+    for (const auto& name : split(row.names, ' ')) {
+      // Of a key with a number, such as weight.3, only the part up to the dot is compared.
+      const bool has_number = name.ends_with('*');
+      const auto stem = has_number ? given.substr(0, given.rfind('.') + 1) + "*" : given;
+      if (is_within_one_typo(stem, lower_case(name))) return has_number ? name.substr(0, name.size() - 1) + "N" : name;
+    }
+  }
+  return "";
 }
 
 }  // namespace
@@ -116,8 +152,7 @@ std::optional<std::int64_t> translation::number(const std::string& key) {
   if (found == nullptr) return std::nullopt;
   const auto result = parse_number(found->value);
   if (!result) {
-    const bool has_comment = found->value.find('#') != std::string::npos;
-    refuse(*found, has_comment ? "is not a whole number: a comment needs a line of its own" : "is not a whole number");
+    refuse(*found, "is not a whole number" + comment_advice(found->value));
     return std::nullopt;
   }
   if (std::in_range<std::int32_t>(*result)) return result;
@@ -125,19 +160,14 @@ std::optional<std::int64_t> translation::number(const std::string& key) {
   return std::nullopt;
 }
 
-/// ZooKeeper refuses other values for the keys that it parses itself, and takes them as false for system properties.
+/// ZooKeeper takes "yes" for false in some system properties and for true in others, which can leave a protection off.
 bool translation::is_true(const std::string& key, bool fallback) {
   const bool is_first_use = !translated_.contains(key);
   const auto* found = find(key);
   if (found == nullptr) return fallback;
   const auto value = lower_case(found->value);
-  if (value != "true" && value != "false" && is_first_use) {
-    const auto problem = found->place + "=" + found->value + " is neither true nor false";
-    if (find_row(key)->where == source::file || key == "sslQuorum")
-      errors.push_back(problem);
-    else
-      remarks.push_back(problem + ": it counts as false");
-  }
+  if (value != "true" && value != "false" && is_first_use)
+    errors.push_back(found->place + "=" + found->value + " is neither true nor false" + comment_advice(value));
   return value == "true";
 }
 
@@ -225,7 +255,10 @@ void translation::judge_remaining_keys() {
     if (translated_.contains(key)) continue;
     const auto* row = find_row(key);
     if (row == nullptr) {
-      ignore(one, "it is not in ZooKeeper 3.9's guide");
+      if (const auto meant = misspelled_key(one); !meant.empty() && !properties_.contains(meant))
+        errors.push_back(std::format("{} is unknown, also to ZooKeeper: write {}, or remove it", one.place, meant));
+      else
+        ignore(one, "it is not in ZooKeeper 3.9's guide");
     } else if (row->what == verdict::honoured) {
       ignore(one, "it belongs to a feature that this configuration does not enable");
     } else if (row->what == verdict::no_effect) {

@@ -117,8 +117,7 @@ class ZooCfg(harness.CommandTest):
                 self.assertIn(holds, printed.splitlines())
 
     def test_what_is_asked_for_in_vain_is_told(self):
-        for lines, told in (("audit.enable=true # since May", "is neither true nor false"),
-                            ("jute.maxbuffer=4M", '"4M" is not a valid value'),
+        for lines, told in (("jute.maxbuffer=4M", '"4M" is not a valid value'),
                             ("sessionRequireClientSASLAuth=true", "no client can log in by SASL"),
                             ("enforce.auth.enabled=true\nenforce.auth.schemes=sasl", "no client can log in by SASL"),
                             ("requireClientAuthScheme=sasl", "ZooKeeper ignores it too"),
@@ -133,6 +132,7 @@ class ZooCfg(harness.CommandTest):
         for lines, told in (("server.256=a:1:2\nserver.1=b:1:2", ":3: server.256=a:1:2: servers have ids from 0 to 255"),
                             ("server.0=a:1:2\nserver.254=b:1:2", "server.0 takes this id"),
                             ("sslQuorum=yes", ":3: sslQuorum=yes is neither true nor false"),
+                            ("audit.enable=true # since May", "is neither true nor false: a comment needs a line of its own"),
                             ("maxClientCnxns=60 # each", "a comment needs a line of its own"),
                             ("initLimit=99999999999999999", "is larger than")):
             with self.subTest(lines):

@@ -304,6 +304,42 @@ TEST_CASE("what is wrong in a zoo.cfg is told with its place and its own name") 
   CHECK(has(folder.complaint("dataLogDir=C:\\users"), "zoo.cfg:3: dataLogDir=C:\\users: \\u needs four"));
 }
 
+TEST_CASE("a slip in a zoo.cfg that would change who gets in, or who is a member, is refused") {
+  const zookeeper_folder folder;
+  folder.write("data/myid", "1\n1\n");
+  const std::string servers = three_servers;
+  REQUIRE(folder.load_more(servers + "vendor.feature=on\nmaxClientCnxn=1\nmaxClientCnxns=1").loaded.errors.empty());
+  CHECK(has(folder.complaint("sessionRequireClientSASLAuth=yes"), "neither true nor false"));
+  CHECK(has(folder.complaint("sessionRequireClientSaslAuth=true"), "write sessionRequireClientSASLAuth, or remove it"));
+  CHECK(has(folder.complaint(servers + "sever.4=zoo4:2888:3888"), "zoo.cfg:6: sever.4 is unknown"));
+  CHECK(has(folder.complaint(servers + "zoo4=zoo4:2888:3888"), "write server.N"));
+  CHECK(has(folder.complaint(servers + "wieght.2=0"), "write weight.N"));
+  CHECK(has(folder.complaint(servers + "server.03=zoo4:2888:3888"), "another line has the id 3"));
+  CHECK(has(folder.complaint(servers + "peerType=obsever"), "must be observer or participant"));
+  CHECK(has(folder.complaint("standaloneEnabled=false"), "there is no server line"));
+  CHECK(has(folder.complaint("clientPortAddress="), "the value is missing"));
+  CHECK(has(folder.complaint("dynamicConfigFile="), "the value is missing"));
+  CHECK(has(folder.complaint("secureClientPort=2281\nssl.keyStore.location=k\nssl.clientAuth=none\n"
+                             "ssl.enabledProtocols=TLSv1.2,TLS1.3"),
+            "ssl.enabledProtocols"));
+  CHECK(any_has(folder.load_more("enforce.auth.schemes=sasl").remarks, "it needs enforce.auth.enabled=true"));
+  folder.write("data/myid", "1\n2\n");
+  CHECK(has(folder.complaint(servers), "has \"1 2\""));
+}
+
+TEST_CASE("a doubtful dataDir is used only if it has data") {
+  const zookeeper_folder folder;
+  for (const std::string name : {"~/zk", "\"zk\"", "zk # data"}) {
+    CHECK(has(folder.complaint("dataDir=" + name), "write the path out"));
+    fs::create_directories(folder.path / name / "troupe");
+    CHECK(folder.load_more("dataDir=" + name).loaded.config.data_dir == folder.path / name / "troupe");
+  }
+  CHECK(has(folder.complaint("dataDir=${DATA}"), "not expanded"));
+  CHECK(folder.load_more("dataDir=b\xc3\xbcro").loaded.errors.empty());
+  fs::create_directories(folder.path / latin1_to_utf8("b\xc3\xbcro") / "version-2");
+  CHECK(has(folder.complaint("dataDir=b\xc3\xbcro"), "ZooKeeper reads this name as"));
+}
+
 TEST_CASE("the table has every key of ZooKeeper's guide") {
   const char* source = std::getenv("TROUPE_SOURCE");
   REQUIRE(source != nullptr);
