@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <utility>
 
 #include "base/text.hpp"
@@ -20,6 +21,8 @@ constexpr std::array<std::pair<std::int32_t, const char*>, 5> permission_names{{
                                                                                 {zk::perm::read, "READ"},
                                                                                 {zk::perm::write, "WRITE"},
                                                                                 {zk::perm::admin, "ADMIN"}}};
+
+constexpr std::array<std::string_view, 6> built_in_schemes{"world", "auth", "digest", "ip", "sasl", "x509"};
 
 zk::id masked_digest(const std::string& name) { return {"digest", name.substr(0, name.find(':')) + ":x"}; }
 
@@ -78,6 +81,12 @@ std::int32_t session_permissions::missing(const zk::acl_list& acl, std::int32_t 
 void session_permissions::require(const std::string& path, const zk::acl_list& acl, std::int32_t needed) {
   const auto denied = missing(acl, needed);
   if (denied == 0) return;
+  for (const auto& entry : acl)
+    if (!std::ranges::contains(built_in_schemes, entry.who.scheme))
+      throw std::runtime_error(
+          std::format("{}: its ACL has the scheme '{}', which gives you no permission, so nothing was changed. The "
+                      "built-in schemes are {}",
+                      path, entry.who.scheme, joined(built_in_schemes, ", ")));
   std::string names;
   for (const auto& [bit, name] : permission_names)
     if ((denied & bit) != 0) append_item(names, " and ", name);

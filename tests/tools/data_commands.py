@@ -77,16 +77,33 @@ class Running(OneNode):
         self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 2", "'/y/' is not a valid path")
         self.assertIsNone(self.client.exists("/x"))
 
-    def test_a_misspelled_key_is_refused_and_another_unknown_key_is_reported_once(self):
-        acl = '[{"scheme":"ip","id":"10.0.0.1","perms":"r"}]'
-        for key, meant in (("ACL", "acl"), ("acls", "acl"), ("aclList", "acl"), ("alc", "acl"), ("ttl_ms", "ttl"), ("Container", "container")):
-            file = self.write('{"path":"/x","data":"","%s":%s}' % (key, acl), "lines")
-            self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 1", f'"{key}" is unknown; write "{meant}"')
-        self.assertIsNone(self.client.exists("/x"))
-        file = self.write('{"path":"/x","data":"","note":1,"czxid":"0x1"}\n{"path":"/y","base64":"","note":2,"date":0}\n', "lines")
-        code, out, err = harness.run("import", f"--server={self.server}", file)
-        self.assertEqual((code, re.findall(r'line (\d): the unknown key "(\w+)"', err)), (0, [("1", "note"), ("2", "date")]), err)
-        self.assertIn("2 created", out)
+    def test_a_line_that_is_not_understood_is_refused_with_its_cause(self):
+        def acl(scheme):
+            return '{"path":"/x","data":"1","acl":[{"scheme":"%s","id":"anyone","perms":"cdrwa"}]}' % scheme
+
+        for line, cause in (('{"path":"/x","data":"","ACL":[]}', 'the key "ACL" is unknown; the keys are path, data, base64, acl'),
+                            ('{"path":"/x","data":"","ephemeral":true}', 'the key "ephemeral" is unknown'),
+                            ('{"path":"/x","data":"","data":"2"}', "has the same key twice"),
+                            ('{"path":"/x","data":"","base64":""}', 'has both "data" and "base64"'),
+                            ('{"path":"/x"}', 'the key "data" is missing'),
+                            ('{"path":"/x","data":5}', 'the value of "data" must be text'),
+                            ('{"path":"/x","data":"","acl":null}', '"acl" must be a list'),
+                            ('{"path":"/x","data":"","container":"true"}', "container must be true or false"),
+                            ('{"path":"/x","data":""},', "is not valid JSON at column 24"),
+                            ("{", "ends before its znode is complete"),
+                            ('[{"path":"/x","data":""}]', "does not begin with {"),
+                            ('{"path":"/first","data":"2"}', "an earlier line has /first with other values"),
+                            (acl("WORLD"), 'the ACL scheme "WORLD" is unknown')):
+            with self.subTest(line):
+                file = self.write('{"path":"/first","data":"1"}\n' + line, "lines")
+                self.assert_refused(harness.run("import", f"--server={self.server}", file), "line 2: " + cause)
+        file = self.write(acl("kerberos") + '\n{"path":"/x/y","data":""}', "lines")
+        self.assertIn("the scheme 'kerberos'", harness.run("import", f"--server={self.server}", file)[2])
+        self.assertEqual((self.client.exists("/first"), self.client.exists("/x")), (None, None))
+
+    def test_lines_may_end_with_cr_and_may_have_a_stat(self):
+        file = self.write('# two\r{"path":"/x","data":"","czxid":"0x1"}\r{"path":"/y","base64":""}\n{"path":"/y","data":""}', "lines")
+        self.assertIn("2 created", self.output_of("import", f"--server={self.server}", file))
 
     def test_containers_and_times_to_live_keep_their_kind_through_import_restore_and_export(self):
         acl = '"acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]'

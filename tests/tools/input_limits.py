@@ -29,7 +29,7 @@ class InputLimits(SingleNodeTest):
     def test_a_deep_import_line(self):
         self.start()
         for levels, code in (200_000, 2), (32, 2), (31, 0):
-            file = self.write('{"x":%s,"path":"/a","data":"\\"%s"}' % (nested(levels), nested(40)), "lines")
+            file = self.write('{"czxid":%s,"path":"/a","data":"\\"%s"}' % (nested(levels), nested(40)), "lines")
             self.assertEqual(harness.run("import", file, f"--server=127.0.0.1:{self.port}")[0], code)
 
     def import_znodes(self, *znodes):

@@ -7,7 +7,6 @@
 #include <cstring>
 #include <iostream>
 #include <memory>
-#include <set>
 #include <span>
 
 #include "base/plain_text.hpp"
@@ -182,6 +181,10 @@ bool read_line(std::FILE* in, std::string& line) {
   line.clear();
   for (int byte = ::getc_unlocked(in); byte != '\n'; byte = ::getc_unlocked(in)) {
     if (byte == EOF) return !line.empty();
+    if (byte == '\r') {
+      if (const int next = ::getc_unlocked(in); next != '\n') std::ungetc(next, in);
+      break;
+    }
     line += static_cast<char>(byte);
     if (byte == 0 || line.size() > max_line_bytes) break;
   }
@@ -192,15 +195,6 @@ bool read_line(std::FILE* in, std::string& line) {
 subtrees::write_request read_lines(std::FILE* in, const std::string& name, const std::string& top) try {
   subtrees::write_request out;
   std::size_t number = 0;
-  std::set<std::string> reported_keys;
-  const auto warn_of_key = [&](const std::string& key) {
-    constexpr std::size_t max_reported_keys = 20;
-    if (reported_keys.size() > max_reported_keys || !reported_keys.insert(key).second) return;
-    const auto place = "warning: " + name + ", line " + std::to_string(number);
-    complain(reported_keys.size() > max_reported_keys
-                 ? place + ": further unknown keys are ignored without a warning"
-                 : place + ": the unknown key \"" + printable(key) + "\" is ignored, here and in later lines");
-  };
   for (std::string line; read_line(in, line);) {
     ++number;
     if (line.size() > max_line_bytes)
@@ -213,16 +207,19 @@ subtrees::write_request read_lines(std::FILE* in, const std::string& name, const
                         "--into=DATA-DIR` for each of them");
     if (const auto refusal = zero_byte_refusal(line))
       throw usage_error(name + ", line " + std::to_string(number) + ": " + *refusal);
-    if (line.find_first_not_of(" \t\r") == std::string::npos || line.front() == '#') continue;
+    if (line.find_first_not_of(" \t") == std::string::npos || line.front() == '#') continue;
     try {
-      auto znode = parse_znode(line, warn_of_key);
+      auto znode = parse_znode(line);
       const bool is_wanted = top == "/" || znode.path == top || znode.path.starts_with(top + "/");
       if (!is_wanted && !top.starts_with(znode.path + "/")) continue;
       if (zkclient::has_masked_digest(znode.acl))
         throw std::runtime_error("the ACL of " + znode.path +
                                  " has a masked digest (USER:x), which would lock its user out; "
                                  "export again with ADMIN permission, or write the digest into this line");
-      auto& place = (is_wanted ? out.wanted : out.ancestors)[znode.path];
+      auto& lines = is_wanted ? out.wanted : out.ancestors;
+      if (const auto earlier = lines.find(znode.path); earlier != lines.end() && earlier->second != znode)
+        throw std::runtime_error("an earlier line has " + znode.path + " with other values: keep one of the two lines");
+      auto& place = lines[znode.path];
       place = std::move(znode);
     } catch (const std::runtime_error& e) {
       throw usage_error(name + ", line " + std::to_string(number) + ": " + e.what());

@@ -1,14 +1,16 @@
 #include "tools/operations/data/import_line.hpp"
 
 #include <algorithm>
-#include <cctype>
+#include <format>
 #include <new>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
 #include "base/base64.hpp"
 #include "base/nesting.hpp"
+#include "base/plain_text.hpp"
 #include "base/printable.hpp"
+#include "base/text.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/zookeeper_records.hpp"
@@ -50,6 +52,8 @@ std::int32_t permissions_of(const std::string& text) {
 }
 
 session_id expiry_of(const json& line) {
+  if (line.contains("container") && !line.at("container").is_boolean())
+    throw std::runtime_error("container must be true or false, without quotes");
   const bool is_container = line.value("container", false);
   if (!line.contains("ttl")) return is_container ? container_owner : 0;
   if (is_container) throw std::runtime_error("a container has no ttl: leave one of them out");
@@ -69,83 +73,120 @@ std::int32_t sequence_of(const json& line) {
   return static_cast<std::int32_t>(number);
 }
 
-/// Lower case, without separators, so that "ACL", "base_64" and " acl" compare equal to the keys that they mean.
-std::string folded_key(const std::string& key) {
-  std::string folded;
-  for (const unsigned char letter : key)
-    if (std::isalnum(letter) != 0) folded += static_cast<char>(std::tolower(letter));
-  return folded;
-}
-
-/// One letter is added, dropped or changed, or two neighbours are swapped. Equal words count too.
-bool is_within_one_typo(std::string_view one, std::string_view other) {
-  while (!one.empty() && !other.empty() && one.front() == other.front()) {
-    one.remove_prefix(1);
-    other.remove_prefix(1);
-  }
-  while (!one.empty() && !other.empty() && one.back() == other.back()) {
-    one.remove_suffix(1);
-    other.remove_suffix(1);
-  }
-  if (one.size() == 2 && other.size() == 2) return one[0] == other[1] && one[1] == other[0];
-  return one.size() <= 1 && other.size() <= 1;
-}
-
 using key_list = std::initializer_list<std::string_view>;
 
-/// A misspelled "acl" would leave the znode without its protection. Beside the correct key, a similar one loses nothing, and is only unknown.
-void check_keys(const json& object, key_list used, key_list ignored,
-                const std::function<void(const std::string&)>& on_unknown_key) {
-  if (!object.is_object()) return;
-  for (const auto& item : object.items()) {
-    const auto& key = item.key();
-    if (std::ranges::count(used, key) != 0 || std::ranges::count(ignored, key) != 0) continue;
-    const auto folded = folded_key(key);
-    for (const auto meant : used) {
-      // The short keys are also extended, as in "aclList" and "ttl_ms".
-      const bool resembles = is_within_one_typo(folded, meant) || (meant.size() == 3 && folded.starts_with(meant));
-      const bool is_given = object.contains(meant) || (meant == "data" && object.contains("base64"));
-      if (resembles && !is_given)
-        throw std::runtime_error("the key \"" + printable(key) + "\" is unknown; write \"" + std::string(meant) +
-                                 "\", or remove it");
-    }
-    if (on_unknown_key) on_unknown_key(key);
+/// A misspelled "acl" would leave the znode without its protection.
+void check_keys(const json& object, key_list used, key_list ignored) {
+  for (const auto& item : object.items())
+    if (!std::ranges::contains(used, item.key()) && !std::ranges::contains(ignored, item.key()))
+      throw std::runtime_error(
+          std::format(R"(the key "{}" is unknown; the keys are {})", printable(item.key()), joined(used, ", ")));
+}
+
+std::string text_at(const json& object, const char* key) {
+  if (!object.contains(key)) throw std::runtime_error(std::format(R"(the key "{}" is missing)", key));
+  if (!object.at(key).is_string())
+    throw std::runtime_error(std::format(R"(the value of "{}" must be text in double quotes)", key));
+  return object.at(key).get<std::string>();
+}
+
+std::optional<std::string> data_of_line(const json& line) {
+  if (line.contains("base64") && line.contains("data"))
+    throw std::runtime_error(R"(has both "data" and "base64": leave one of them out)");
+  if (line.contains("base64")) return decoded_data(text_at(line, "base64"));
+  if (line.contains("data") && line.at("data").is_null()) return std::nullopt;
+  return text_at(line, "data");
+}
+
+zk::acl_list acl_of_line(const json& line) {
+  if (!line.contains("acl")) return {};
+  const auto& entries = line.at("acl");
+  if (!entries.is_array() || !std::ranges::all_of(entries, &json::is_object))
+    throw std::runtime_error(
+        R"("acl" must be a list of entries such as [{"scheme":"sasl","id":"ann","perms":"cdrwa"}], or be left out)");
+  zk::acl_list acl;
+  for (const auto& entry : entries) {
+    check_keys(entry, {"scheme", "id", "perms"}, {});
+    const auto scheme = text_at(entry, "scheme");
+    // Only the server knows all schemes, because ZooKeeper may have custom ones.
+    if (scheme.empty() || scheme.contains(' ') || scheme != lower_case(scheme))
+      throw std::runtime_error(std::format(
+          R"(the ACL scheme "{}" is unknown; write a scheme in lower case, such as world, digest, sasl, x509 or ip)",
+          printable(scheme)));
+    acl.push_back({permissions_of(text_at(entry, "perms")), {scheme, text_at(entry, "id")}});
+  }
+  return acl;
+}
+
+/// Each key is followed by one colon outside the strings.
+std::size_t count_written_keys(std::string_view text) {
+  std::size_t count = 0;
+  bool in_string = false;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '"') in_string = !in_string;
+    if (text[at] == ':' && !in_string) ++count;
+    if (text[at] == '\\') ++at;
+  }
+  return count;
+}
+
+std::size_t count_parsed_keys(const json& value) {
+  if (!value.is_structured()) return 0;
+  std::size_t count = value.is_object() ? value.size() : 0;
+  for (const auto& inner : value) count += count_parsed_keys(inner);
+  return count;
+}
+
+/// `byte` is the one at which the parser has stopped, from 1.
+std::string json_syntax_error(std::string_view text, std::size_t byte) {
+  if (!is_utf8(text)) return "has letters that are not UTF-8: save the file as UTF-8";
+  if (byte > text.size()) return "ends before its znode is complete: write each znode on one line, with its closing }";
+  return std::format(
+      R"(is not valid JSON at column {}: write one znode on each line, as in {{"path":"/a","data":"text"}}, )"
+      "with double quotes, and with commas only between its keys",
+      byte);
+}
+
+json parse_object(std::string_view text) {
+  if (is_nested_too_deeply(text)) throw std::runtime_error(nesting_refusal);
+  if (const auto first = text.find_first_not_of(" \t"); first == std::string_view::npos || text[first] != '{')
+    throw std::runtime_error(
+        R"(does not begin with {: write one znode on each line, as in {"path":"/a","data":"text"}, without a list around them)");
+  // The library would take a zero byte for the end of its input.
+  if (const auto refusal = zero_byte_refusal(text)) throw std::runtime_error(*refusal);
+  try {
+    auto object = json::parse(text);
+    // The library keeps the last value of a repeated key.
+    if (count_parsed_keys(object) != count_written_keys(text))
+      throw std::runtime_error("has the same key twice: keep one of them, and write each znode on its own line");
+    return object;
+  } catch (const json::parse_error& e) {
+    throw std::runtime_error(json_syntax_error(text, e.byte));
+  } catch (const json::out_of_range&) {
+    throw std::runtime_error("has a number that is too large");
   }
 }
 
 }  // namespace
 
-zkclient::znode_line parse_znode(std::string_view text, const std::function<void(const std::string&)>& on_unknown_key) {
-  if (is_nested_too_deeply(text)) throw std::runtime_error(nesting_refusal);
-  try {
-    const auto in = json::parse(text);
-    // The ignored keys are the Stat, which `troupe tree --json` prints.
-    check_keys(in, {"path", "data", "base64", "acl", "container", "ttl", "sequence"},
-               {"czxid", "mzxid", "pzxid", "ctime", "mtime", "version", "cversion", "aversion", "owner", "children"},
-               on_unknown_key);
-    zkclient::znode_line out;
-    out.path = in.at("path").get<std::string>();
-    if (!tree::valid_path(out.path)) throw std::runtime_error("'" + out.path + "' is not a valid path");
-    if (in.contains("base64"))
-      out.data = decoded_data(in.at("base64").get<std::string>());
-    else if (!in.at("data").is_null())
-      out.data = in.at("data").get<std::string>();
-    for (const auto& entry : in.value("acl", json::array())) {
-      check_keys(entry, {"scheme", "id", "perms"}, {}, on_unknown_key);
-      out.acl.push_back({permissions_of(entry.at("perms").get<std::string>()),
-                         {entry.at("scheme").get<std::string>(), entry.at("id").get<std::string>()}});
-    }
-    out.states_acl = !out.acl.empty();
-    out.acl = zkclient::without_open_acl(std::move(out.acl));
-    out.expiry = expiry_of(in);
-    out.sequence = sequence_of(in);
-    require_within_limits(out);
-    return out;
-  } catch (const std::bad_alloc&) {
-    throw std::runtime_error("has " + std::to_string(text.size()) + " bytes, which do not fit into the free memory");
-  } catch (const json::exception& e) {
-    throw std::runtime_error(std::string("is not a znode in JSON: ") + e.what());
-  }
+zkclient::znode_line parse_znode(std::string_view text) try {
+  const auto in = parse_object(text);
+  // The ignored keys are the Stat, which `troupe tree --json` prints.
+  check_keys(in, {"path", "data", "base64", "acl", "container", "ttl", "sequence"},
+             {"czxid", "mzxid", "pzxid", "ctime", "mtime", "version", "cversion", "aversion", "owner", "children"});
+  zkclient::znode_line out;
+  out.path = text_at(in, "path");
+  if (!tree::valid_path(out.path)) throw std::runtime_error("'" + out.path + "' is not a valid path");
+  out.data = data_of_line(in);
+  out.acl = acl_of_line(in);
+  out.states_acl = !out.acl.empty();
+  out.acl = zkclient::without_open_acl(std::move(out.acl));
+  out.expiry = expiry_of(in);
+  out.sequence = sequence_of(in);
+  require_within_limits(out);
+  return out;
+} catch (const std::bad_alloc&) {
+  throw std::runtime_error("has " + std::to_string(text.size()) + " bytes, which do not fit into the free memory");
 }
 
 }  // namespace troupe::subtrees
