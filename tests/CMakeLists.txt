@@ -137,7 +137,7 @@ target_sources(test_extension PRIVATE persistence/disk_faults.cpp)
 set_source_files_properties(persistence/disk_faults.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # it defines what others call
 troupe_subfolders(folders server/*/*.cpp tools/*/*.cpp tools/operations/*/*.cpp)
 troupe_unit_tests(tools test_headers_actors FOLDERS ${folders} parsers LINK troupe_tools troupe_named troupe_sim_disk)
-set_property(TEST actors/admin server/config APPEND PROPERTY ENVIRONMENT TROUPE_SOURCE=${CMAKE_SOURCE_DIR})  # they read files of the tree
+set_property(TEST actors/admin server/config parsers APPEND PROPERTY ENVIRONMENT TROUPE_SOURCE=${CMAKE_SOURCE_DIR})  # they read files of the tree
 # A test cannot link the library of the commands, which has the executable's `main`.
 foreach(source common/hidden_passwords common/time_argument setup/settings_text)
   target_sources(test_tools PRIVATE ${PROJECT_SOURCE_DIR}/tools/commands/${source}.cpp)
