@@ -16,6 +16,7 @@ MACHINE={directory}/machines/${{@: -2:1}} exec sh -c "${{@: -1}}"
 """
 # Takes the place of `sudo troupe apply` on a machine whose node is in sync. It records its input, as sudo may.
 SUDO = """#!/bin/sh
+[ "$1" != sh ] || exec sh -c "$(echo "$3" | sed "s|/etc/troupe|$MACHINE|g")"  # as `troupe certs` runs it
 cat >> {directory}/sudo-input
 files=${{3#--from=}}
 echo $files >> {directory}/sources

@@ -41,9 +41,9 @@ std::string issued_record::text() const {
   return lines;
 }
 
-void issued_record::add(issued_certificate certificate) {
+const issued_certificate& issued_record::add(issued_certificate certificate) {
   if (revocations_.contains(certificate.name)) certificate.after = revocations_.at(certificate.name);
-  certificates_.try_emplace(certificate.id, certificate);
+  return certificates_.try_emplace(certificate.id, certificate).first->second;
 }
 
 void issued_record::revoke_name(const std::string& name, const std::string& id) { revocations_[name].insert(id); }

@@ -29,8 +29,8 @@ class issued_record {
   /// One line of JSON for each entry. Equal records have the same text.
   std::string text() const;
 
-  /// Sets `after`. A known certificate stays as it is.
-  void add(issued_certificate);
+  /// Sets `after`, and returns the entry. A known certificate stays as it is.
+  const issued_certificate& add(issued_certificate);
 
   /// `id` must be unique among all copies of the directory.
   void revoke_name(const std::string& name, const std::string& id);

@@ -305,11 +305,12 @@ std::string issue_certificate(const std::filesystem::path& file, const ca_files&
 }
 
 void write_certificate(const std::filesystem::path& file, const ca_files& ca, const std::vector<std::string>& names,
-                       int days, existing_key existing, usage use) {
+                       int days, existing_key existing, usage use, const certificate_recorder& record_elsewhere) {
   const issued_lock lock(ca.directory);
   auto record = read_issued(ca.directory);
   const auto pem = issue_certificate(file, ca, names, days, existing, use);
-  record.add(issued_entry(pem).value());
+  const auto& entry = record.add(issued_entry(pem).value());
+  if (record_elsewhere) record_elsewhere(entry);
   write_issued(ca.directory, record, lock);
   write_file(file, pem, secret_mode);
 }

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/net/tls/key_store.hpp"
+#include "tools/deployment/issued_record.hpp"
 #include "tools/deployment/renewal.hpp"
 
 namespace troupe::tools::setup {
@@ -82,8 +84,10 @@ ca_files read_or_create_ca(const std::filesystem::path& directory);
 std::string issue_certificate(const std::filesystem::path& file, const ca_files&, const std::vector<std::string>& names,
                               int days, existing_key, usage);
 
-/// Issues a certificate, records it, and writes it.
+using certificate_recorder = std::function<void(const deployment::issued_certificate&)>;
+
+/// Issues a certificate, records it, and writes it. If `record_elsewhere` throws, nothing is written.
 void write_certificate(const std::filesystem::path& file, const ca_files&, const std::vector<std::string>& names,
-                       int days, existing_key, usage);
+                       int days, existing_key, usage, const certificate_recorder& record_elsewhere = {});
 
 }  // namespace troupe::tools::setup

@@ -11,6 +11,7 @@
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_plan.hpp"
+#include "tools/commands/setup/machine_certificates.hpp"
 #include "tools/commands/setup/revocation.hpp"
 
 namespace troupe::tools {
@@ -40,7 +41,10 @@ int revoke_certificates(const certs_options& o) {
   if (setup::trusted_cas(o.directory).empty())
     throw usage_error("certs: " + (o.directory / "ca.pem").string() +
                       " is missing or has no CA; give the --dir of your CA");
-  const auto result = setup::revoke(o.directory, o.names);
+  if (!std::ranges::all_of(o.names, setup::is_certificate_path)) setup::learn_certificates(o.directory);
+  auto result = setup::revoke(o.directory, o.names);
+  if (auto failure = result.revoked.empty() ? "" : setup::unused_revocation_list(o.directory); !failure.empty())
+    result.failures.push_back(std::move(failure));
   std::vector<std::filesystem::path> files;
   for (const auto& one : result.revoked) {
     std::cout << (one.was_listed ? "Already revoked: " : "Revoked: ") << printable(one.subject) << ", serial number "
@@ -90,10 +94,12 @@ int certs_command(const certs_options& o) {
     complain("created a new CA in " + o.directory.string() +
              ". No existing node trusts it; for an existing ensemble, give the --dir that has its CA");
   setup::check_ca(ca, o.days);
+  const auto record_on_machines = setup::recorder_on_machines(o.directory);
   for (const auto& argument : o.names) {
     const auto names = setup::names_in_argument(argument);
     const auto file = o.directory / (names.front() + ".pem");
-    setup::write_certificate(file, ca, names, o.days, setup::existing_key::replace, usage_of(o, names.front()));
+    setup::write_certificate(file, ca, names, o.days, setup::existing_key::replace, usage_of(o, names.front()),
+                             record_on_machines);
     std::cout << file.string() << "\n";
   }
   std::cout << (o.directory / "ca.pem").string() << "\n" << std::flush;

@@ -235,6 +235,10 @@ bool is_revoked(const ca_files& ca, const std::string& pem) {
   return !chain.empty() && read_lists(ca.directory / revocation_file).revokes(tls::certificate_id(*chain.front()));
 }
 
+bool is_certificate_path(const std::string& argument) {
+  return argument.contains('/') || argument.ends_with(".pem") || argument.ends_with(".crt");
+}
+
 revocation_result revoke(const fs::path& directory, const std::vector<std::string>& names_or_files) {
   const issued_lock lock(directory);
   auto record = read_issued(directory);
@@ -242,7 +246,7 @@ revocation_result revoke(const fs::path& directory, const std::vector<std::strin
   std::set<std::string> ids;
   std::set<std::string> names;
   for (const auto& argument : names_or_files) {
-    if (argument.find('/') != std::string::npos || argument.ends_with(".pem") || argument.ends_with(".crt")) {
+    if (is_certificate_path(argument)) {
       const auto entry = issued_entry_of_file(directory, argument);
       if (!entry)
         throw usage_error("certs: " + argument +
@@ -253,8 +257,7 @@ revocation_result revoke(const fs::path& directory, const std::vector<std::strin
       names.insert(common_name(argument));
     } else {
       throw usage_error("certs: this directory has no certificate for '" + argument +
-                        "'; check the name, or give the path of a file with the certificate. If another copy of the "
-                        "directory has issued and deployed it, first run `troupe init --adopt` in this copy");
+                        "'; check the name, or give the path of a file with the certificate");
     }
   }
   constexpr std::size_t id_digits = 16;

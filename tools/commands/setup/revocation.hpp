@@ -26,6 +26,9 @@ struct revocation_result {
   std::vector<std::string> failures{};  ///< as `unlisted_revocations` returns them
 };
 
+/// Whether an argument of `revoke` is a path, and not a name.
+bool is_certificate_path(const std::string& argument);
+
 /// An argument is a name, which stands for all certificates issued for it, or a file with one certificate. All certificates with the
 /// same key as one of those are revoked too. Throws usage_error, and then changes nothing.
 revocation_result revoke(const std::filesystem::path& directory, const std::vector<std::string>& names_or_files);
