@@ -143,6 +143,11 @@ caf::behavior commit_actor::make_behavior() {
         processor_.replace_accounts(*fresh, effects_);
         dispatch();
       },
+      [this](boxed<doors::deployed_history>& history) {
+        processor_.on_deployed_history(std::move(*history), effects_);
+        dispatch();
+      },
+      [this](boxed<msg::refused_newcomers>& m) { processor_.on_refused_newcomers(std::move(m->reasons)); },
       [this](boxed<msg::outcome>& m) {
         begin_step();
         processor_.on_outcome(m->id, m->error, m->body, effects_);
@@ -532,9 +537,8 @@ void commit_actor::announce_limits(commit::tenant_limits limits) {
 void commit_actor::announce_sessions() {
   msg::session_changes all;
   all.reset = true;
-  processor_.database().for_each_session([&](session_id id, const tree::database::session_info& s) {
-    all.list.push_back({id, s.timeout_ms, true});
-  });
+  processor_.database().for_each_session(
+      [&](session_id id, const tree::database::session_info& s) { all.list.push_back({id, s.timeout_ms, true}); });
   to_.tracker.send(std::move(all));
 }
 
@@ -567,6 +571,10 @@ void commit_actor::probe_zookeeper() {
 void commit_actor::update_stats() {
   if (is_tree_released_) return;
   announce_hold();
+  if (processor_.withdrawal() != shown_withdrawal_) {
+    shown_withdrawal_ = processor_.withdrawal();
+    stats_.withdrawal.set(shown_withdrawal_);
+  }
   auto& db = processor_.database();
   stats_.zxid = db.zxid();
   stats_.node_count = db.node_count() + 1;  // ZooKeeper's count has the root twice

@@ -151,6 +151,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   bool was_read_only_ = false;
   bool was_held_ = false;
   bool awaits_probe_ = false;
+  doors::withdrawal_state shown_withdrawal_;
   std::optional<zxid_t> feed_waits_;  ///< for what is behind this
   subtree_copies subtree_copies_;
   zxid_t announced_zxid_ = 0;  ///< the last one that the custom actors were sent

@@ -53,7 +53,8 @@ using commit_inbox =
               msg::committed_wanted, msg::progress_wanted, commit::kerberos_step, commit::mirror_order,
               commit::settings, msg::outcome, msg::report, msg::tenant_limits, msg::checkpoint_wanted,
               msg::delete_limit, msg::free_memory, msg::install, msg::members_files, msg::listed_members,
-              msg::export_probe, msg::subtree_wanted, msg::subtree_unwanted, msg::tick>;
+              msg::export_probe, msg::subtree_wanted, msg::subtree_unwanted, msg::refused_newcomers,
+              doors::deployed_history, msg::tick>;
 
 using tracker_inbox =
     io::inbox<msg::session_changes, msg::touched, msg::report, msg::role, msg::session_grace, msg::expiry_paused>;
@@ -88,7 +89,7 @@ using mirror_inbox =
 
 using supervisor_inbox = io::inbox<msg::fatal, msg::members, msg::shut_down, msg::actors_stopped, msg::handed_over,
                                    msg::role, status::ensemble_status, gateway::clients_left>;
-using status_inbox = io::inbox<msg::replication_state, msg::peer_frames, msg::listed_members>;
+using status_inbox = io::inbox<msg::replication_state, msg::peer_frames, msg::listed_members, msg::own_demands>;
 using backup_inbox = io::inbox<msg::progress, msg::peer_frames>;
 using port_mover_inbox = io::inbox<msg::members, msg::role, msg::expected_address, msg::tick>;
 using kerberos_inbox = io::inbox<commit::kerberos_step>;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -113,6 +114,17 @@ struct listed_fingerprint {
 struct members_files {
   std::int64_t version = 0;  ///< of the membership at that time
   std::vector<troupe::members::members_file> list;
+};
+
+// ---- whom the node admits
+/// Reloader -> status: what the node demands of its clients now, and what it would demand after a restart.
+struct own_demands {
+  doors::demands running;
+  doors::demands of_file;
+};
+/// Status -> commit: why these nodes may not become members.
+struct refused_newcomers {
+  std::map<node_id, std::string> reasons;
 };
 
 // ---- limits of tenants

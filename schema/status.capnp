@@ -185,6 +185,20 @@ struct NodeReport {
   tls @76 :TlsReport;
   memoryBreakdown @77 :MemoryBreakdown;
   clientsAhead @78 :ClientsAhead;
+  access @79 :AccessReport;  # absent: unknown
+}
+
+struct AccessReport {
+  demands @0 :Demands;
+  demandsOfFile @1 :Demands;
+  withdrawal @2 :Text;
+  missesWithdrawal @3 :Bool;
+}
+
+struct Demands {
+  loginSchemes @0 :List(Text);
+  certificate @1 :Bool;
+  checksAcls @2 :Bool;
 }
 
 struct MemoryBreakdown {

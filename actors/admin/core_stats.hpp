@@ -14,6 +14,7 @@
 #include "base/relaxed.hpp"
 #include "cluster/commit/client_ahead.hpp"
 #include "cluster/commit/tenants/tenant_report.hpp"
+#include "cluster/doors/withdrawal.hpp"
 #include "cluster/watch/top_watcher.hpp"
 
 namespace troupe {
@@ -27,6 +28,7 @@ struct commit_stats {
   relaxed<std::uint64_t> ensemble_level;  ///< schema/levels.hpp
   relaxed<std::uint64_t> voters;          ///< of the ensemble
   current_members members;
+  published<doors::withdrawal_state> withdrawal;
   published<commit::tenant_report> tenants;
   relaxed<std::uint64_t> clients_ahead;  ///< connections, since the start
   published<commit::client_ahead> last_client_ahead;

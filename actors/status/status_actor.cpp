@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/members/member_lines.hpp"
+#include "cluster/status/access_rules.hpp"
 #include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/member_rules.hpp"
@@ -50,7 +51,8 @@ caf::behavior status_actor::make_behavior() {
                         [this](boxed<msg::peer_frames>& frames) {
                           for (const auto& frame : frames->list) on_report(frame);
                         },
-                        [this](boxed<msg::listed_members>& file) { on_reload(*file); });
+                        [this](boxed<msg::listed_members>& file) { on_reload(*file); },
+                        [this](boxed<msg::own_demands>& now) { demands_ = std::move(*now); });
 }
 
 void status_actor::on_replication_state(msg::replication_state& now) {
@@ -100,6 +102,14 @@ void status_actor::compare_file(status::local_state& local) {
 void status_actor::pass_on_files(const status::ensemble_view& view) const {
   auto files = status::followed_files(view);
   if (!files.empty()) to_.commit.send(msg::members_files{view.members.version, std::move(files)});
+}
+
+/// Every node keeps its list current, so that it has the list as soon as it leads.
+void status_actor::pass_on_newcomers(const status::ensemble_view& view) {
+  auto refused = status::refused_newcomers(view, settings_.self);
+  if (refused == refused_newcomers_) return;
+  refused_newcomers_ = refused;
+  to_.commit.send(msg::refused_newcomers{std::move(refused)});
 }
 
 void status_actor::add_restart_check(status::node_report& report) {
@@ -172,6 +182,7 @@ void status_actor::add_identity(status::node_report& report) const {
   report.http_address = settings_.http_address;
   if (const auto* own = listed_.find(settings_.self)) report.listed_at = own->address;
   report.http_tls = settings_.http_tls;
+  report.access = status::access_report{demands_.running, demands_.of_file, *stats.withdrawal.get()};
   report.uptime_ms = env_.monotonic_ms() - stats.started_ms;
   if (!report.has_leader() && stats.read_only) report.role = status::node_role::read_only;
   if (stats.mirror.zookeeper_is_back) report.mirror = status::mirror_problem::zookeeper_is_back;
@@ -232,6 +243,7 @@ void status_actor::publish() {
   auto effects = tracker_.update(*local_, env_.monotonic_ms(), wall_ms);
   for (const auto& notice : effects.log) log_notice(notice, wall_ms);
   if (local_->own.leads()) pass_on_files(effects.status.view);
+  pass_on_newcomers(effects.status.view);
   env_.offer_status(effects.status);
   send_to_all(to_.listeners, effects.status);
   stats_.status.set(std::make_shared<const status::ensemble_status>(std::move(effects.status)));

@@ -3,7 +3,7 @@
 ///
 /// It exits with the node.
 /// It publishes the view and the findings in node_stats::status for display, sends them to its listeners, and logs the findings that last.
-/// On the leader, it passes the members of the configuration files on to the commit actor.
+/// On the leader, it passes the members of the configuration files on to the commit actor, and the newcomers that are too open.
 
 #include <map>
 #include <optional>
@@ -31,6 +31,7 @@ struct status_settings {
   endpoint http_address;
   bool http_tls = false;
   std::string repository_directory;  ///< empty unless the backups go to a directory
+  doors::demands demands{};          ///< at the start
 };
 
 struct status_recipients {
@@ -54,6 +55,7 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   void on_reload(const msg::listed_members&);
   void compare_file(status::local_state&);
   void pass_on_files(const status::ensemble_view&) const;
+  void pass_on_newcomers(const status::ensemble_view&);
   void add_identity(status::node_report&) const;
   void add_statistics(status::node_report&);
   void add_restart_check(status::node_report&);
@@ -69,6 +71,8 @@ class status_actor : public isolated_actor<status_inbox, status_recipients> {
   zab::membership listed_;
   members::edit_detector edits_;
   std::shared_ptr<restart_checker> checker_;
+  msg::own_demands demands_{settings_.demands, settings_.demands};
+  std::map<node_id, std::string> refused_newcomers_;  ///< as the commit actor has them
   status::restart_schedule restart_checks_;
   status::standby_lag standby_lag_;
   status::tracker tracker_;

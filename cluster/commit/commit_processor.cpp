@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "cluster/commit/clients/withdrawal_guard.hpp"
 #include "cluster/commit/pipeline/delayed_zxid.hpp"
 #include "cluster/commit/pipeline/failover.hpp"
 #include "cluster/commit/pipeline/transaction_applier.hpp"
@@ -90,6 +91,7 @@ struct commit_processor::impl {
   proposal_wait proposals{connections, preparer.budget};
   throttle tenants{config, clock, state, connections, sessions, meters, preparer.budget};
   way_back returning{service, state, connections, authentication, reads, writes};
+  withdrawal_guard withdrawals{config.deployed, service, clock, state, connections, writes};
   request_router router{
       service,
       state,
@@ -161,7 +163,7 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
                [&](auto& next) { return likely_path(batch.view(next), header_bytes); });
     switch (item.what) {
       case request_batch::kind::opened:
-        if (parts.roles.admits(item.conn))
+        if (parts.roles.admits(item.conn) && !parts.withdrawals.state().is_missed)
           parts.connections.open(item.conn, batch.view(item), parts.clock.uptime_ms(), fx);
         else
           push_plain(fx.stream, stream_item::kind::close, item.conn);
@@ -272,6 +274,10 @@ std::string commit_processor::follow_files(const std::vector<members::members_fi
   return impl_->service.leads() ? impl_->preparer.follow_files(files, now_ms, fx.proposals) : std::string();
 }
 
+void commit_processor::on_refused_newcomers(std::map<node_id, std::string> reasons) {
+  impl_->preparer.ensemble.refused_newcomers = std::move(reasons);
+}
+
 void commit_processor::on_end_of_member_change(const shared_bytes& transaction, effects& fx) {
   if (impl_->service.leads()) impl_->preparer.end_member_change(transaction, fx.proposals);
 }
@@ -287,6 +293,7 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.writes.on_tick();
   parts.refused.on_tick(fx);
   parts.proposals.on_tick();
+  parts.withdrawals.submit_if_due(fx);
   parts.emptied_by.on_tick(parts.clock.uptime_ms(), parts.state.zxid());
   if (parts.service.leads()) {
     parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, parts.config.unused_container_timeout_ms,
@@ -332,6 +339,7 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
     parts.applier.apply(record, fx);
     if (was_held) parts.returning.on_applied(fx);
   }
+  parts.withdrawals.on_tree_changed(fx);
   parts.proposals.release_up_to(parts.state.zxid());
   parts.tenants.update_limits(fx);
   parts.writes.drain_backlog(fx);
@@ -389,6 +397,10 @@ void commit_processor::replace_accounts(const settings& fresh, effects& fx) {
   config.x509_super_user = fresh.x509_super_user;
 }
 
+void commit_processor::on_deployed_history(doors::deployed_history history, effects& fx) {
+  impl_->withdrawals.on_history(std::move(history), fx);
+}
+
 void commit_processor::set_epoch_id(epoch_id id) { impl_->preparer.drawn_epoch_id = id; }
 
 void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirrors, bool transfers) {
@@ -400,6 +412,7 @@ void commit_processor::on_role(role next, effects& fx, epoch_t epoch, bool mirro
   parts.questions.on_role_change();
   parts.refused.on_role_change(fx);
   parts.roles.on_role(next, epoch, mirrors, transfers, fx);
+  parts.withdrawals.submit_if_due(fx);
 }
 
 void commit_processor::on_database(std::unique_ptr<tree::database> database, effects& fx) {
@@ -410,6 +423,7 @@ void commit_processor::on_database(std::unique_ptr<tree::database> database, eff
   parts.roles.disconnect_all(fx);
   parts.state.replace(std::move(database));
   parts.publisher.on_tree_replaced();
+  parts.withdrawals.on_tree_changed(fx);
   parts.state.db().for_each_session([&](session_id session, const tree::database::session_info& info) {
     fx.sessions.push_back({session, info.timeout_ms, true});
   });
@@ -434,6 +448,7 @@ std::vector<std::pair<conn_id, session_id>> commit_processor::sessions_of_connec
 tree::database& commit_processor::database() { return impl_->state.db(); }
 const tree::database& commit_processor::database() const { return impl_->state.db(); }
 const std::optional<tree::hold>& commit_processor::hold() const { return impl_->state.hold(); }
+const doors::withdrawal_state& commit_processor::withdrawal() const { return impl_->withdrawals.state(); }
 role commit_processor::current_role() const { return impl_->service.current_role; }
 bool commit_processor::read_only() const { return impl_->service.read_only; }
 std::size_t commit_processor::local_sessions() const { return impl_->sessions.local_count(); }

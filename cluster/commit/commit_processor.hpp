@@ -11,6 +11,7 @@
 /// given only when everything before it is applied.
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,7 @@
 #include "cluster/commit/requests.hpp"
 #include "cluster/commit/stream.hpp"
 #include "cluster/commit/tenants/tenant_report.hpp"
+#include "cluster/doors/withdrawal.hpp"
 #include "cluster/extension/executor.hpp"
 #include "cluster/flow/memory_pool.hpp"
 #include "cluster/log_record.hpp"
@@ -98,6 +100,7 @@ struct settings {
   std::int64_t empty_container_ms = 60'000;
   /// A session that was opened with a certificate resumes only under that certificate's identity (session/password.hpp).
   bool binds_sessions = false;
+  doors::deployed_history deployed{};  ///< at the start
 
   bool admits_anonymous() const { return enforced_schemes.empty() && !demands_certificates; }
 };
@@ -175,6 +178,8 @@ class commit_processor {
   void bind_instances(std::int64_t now_ms, effects&);
   /// Leading: begins the change that the files agree on, and returns its server lines. Empty: none is due.
   std::string follow_files(const std::vector<members::members_file>&, std::int64_t now_ms, effects&);
+  /// Leading: these nodes may not become members, for these reasons.
+  void on_refused_newcomers(std::map<node_id, std::string>);
   /// Leading: this transaction is to end a change of members.
   void on_end_of_member_change(const shared_bytes&, effects&);
   /// Some ten times a second: what happens by the clock alone.
@@ -208,6 +213,8 @@ class commit_processor {
   void on_tls_successor(zxid_t hold, bool listens, effects&);
   /// Takes the SASL users, the superusers and the demand for certificates from `fresh`. Closes the connections of removed accounts.
   void replace_accounts(const settings& fresh, effects&);
+  /// The node runs with the files of these deployments now.
+  void on_deployed_history(doors::deployed_history, effects&);
   /// `looking` drops the overlay; connections and their requests wait for the next leader, if the settings say so, or go. The
   /// epoch is that in which we serve; 0: one that is new for us. `mirrors`: the leader is ZooKeeper's.
   /// `transfers`: the leader has not failed, but hands over its leadership.
@@ -238,6 +245,7 @@ class commit_processor {
   tree::database& database();
   const tree::database& database() const;
   const std::optional<tree::hold>& hold() const;
+  const doors::withdrawal_state& withdrawal() const;
   role current_role() const;
   bool read_only() const;  ///< without a leader we serve those who are content to read
   std::size_t local_sessions() const;

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "cluster/members/addresses.hpp"
@@ -21,6 +22,7 @@ struct ensemble_view {
   std::vector<zab::node_instance> synchronized{};  ///< the leader, and the learners that have its history
   /// The last table that this leader has proposed. `members` gets it only when the record is in the log.
   std::optional<zab::instance_table> proposed_instances{};
+  std::map<node_id, std::string> refused_newcomers{};  ///< the reasons, from cluster/status/access_rules.hpp
 
   const zab::instance_table& instances() const {
     return proposed_instances ? *proposed_instances : members.identity.instances;

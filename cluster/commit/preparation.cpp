@@ -9,6 +9,7 @@
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/way_back_order.hpp"
+#include "cluster/commit/withdrawal_request.hpp"
 
 namespace troupe::commit {
 
@@ -117,6 +118,7 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
   count_work(2);
   txn_.clear();
   if (request.op == way_back_op) return change_hold(request, now_ms, out);
+  if (request.op == withdrawal_op) return store_withdrawal(request, now_ms, out);
   // Writes wait at their own node. This one was in flight when the hold began, or opens a session. The error closes its connection.
   if (is_held_ && !passes_hold(request)) return answer(request, err::session_moved, out);
   if (request.op == zk::op::call || calls(request.op, request.body)) return call(request, now_ms, out);

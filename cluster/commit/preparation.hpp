@@ -188,7 +188,7 @@ class preparation {
   bool is_in_step(node_id) const;
   void refuse(const request_view&, zk::err, const std::string& why, std::vector<prepared>& out);
   void reconfigure(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
-  /// Returns why the list cannot be written. Empty: the change has begun.
+  /// Returns why the change is refused. Empty: the change has begun.
   std::string begin_member_change(const request_view&, std::vector<zab::member> next, std::int64_t now_ms,
                                   std::vector<prepared>& out);
   void hand_over(const request_view&, std::vector<prepared>& out);
@@ -198,7 +198,12 @@ class preparation {
   static bool passes_hold(const request_view&);
   void change_hold(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void write_hold(std::string data);
+  /// An empty ACL is the open one.
+  void create_own_znode(std::string_view path, std::string_view data, zk::acl_list);
   void set_own_znode(std::string_view path, std::string_view data);
+
+  // ---- prepare_withdrawal.cpp
+  void store_withdrawal(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
 
   bool may_add_pending() const { return pending_.pending_bytes() < max_pending_bytes && !limits_change_; }
   /// The transaction that ends the session, unless it is ending or gone already.

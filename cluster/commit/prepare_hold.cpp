@@ -48,16 +48,22 @@ void preparation::change_hold(const request_view& request, std::int64_t now_ms, 
 void preparation::write_hold(std::string data) {
   const auto kept = txn_.keep(std::move(data));
   if (pending_.look(tree::hold_path).exists) return set_own_znode(tree::hold_path, kept);
-  auto& parent = pending_.touch(tree::parent_of(tree::hold_path));
+  create_own_znode(tree::hold_path, kept, {});
+}
+
+void preparation::create_own_znode(std::string_view path, std::string_view data, zk::acl_list acl) {
+  auto& parent = pending_.touch(tree::parent_of(path));
   parent.creates = static_cast<std::int32_t>(static_cast<std::uint32_t>(parent.creates) + 1);
   ++parent.children;
   const auto creates = parent.creates;
-  auto& node = pending_.touch(tree::hold_path);
+  auto canonical = acl.empty() ? std::string() : tree::canonical(acl);
+  auto& node = pending_.touch(path);
   node = {};
   node.exists = true;
+  if (!acl.empty()) node.acl = std::make_shared<const tree::indexed_acl>(std::move(acl));
   pending_.creates(node);
   pending_.sets_data(node, txn_.changes.size());
-  txn_.changes.push_back({change_draft::kind::create, zk::op::create, tree::hold_path, kept, {}, 0, creates});
+  txn_.changes.push_back({change_draft::kind::create, zk::op::create, path, data, std::move(canonical), 0, creates});
 }
 
 void preparation::set_own_znode(std::string_view path, std::string_view data) {

@@ -140,6 +140,8 @@ std::string preparation::follow_files(const std::vector<members::members_file>& 
 std::string preparation::begin_member_change(const request_view& request, std::vector<zab::member> next,
                                              std::int64_t now_ms, std::vector<prepared>& out) {
   const auto& now = ensemble.members;
+  for (const auto& [id, reason] : ensemble.refused_newcomers)
+    if (now.find(id) == nullptr && std::ranges::contains(next, id, &zab::member::id)) return reason;
   // The first change applies before the next one is prepared, so this grows.
   const auto list_version = std::max<std::int64_t>(pending_.applied_zxid(), members::initial_config_version + 1);
   const zab::membership after{std::move(next), {}, list_version};

@@ -161,6 +161,32 @@ link_report read(wire::LinkReport::Reader from) {
           from.getIsRefused()};
 }
 
+void write(wire::Demands::Builder to, const doors::demands& from) {
+  auto schemes = to.initLoginSchemes(size_of(from.login_schemes));
+  for (unsigned i = 0; i < schemes.size(); ++i) schemes.set(i, from.login_schemes[i].c_str());
+  to.setCertificate(from.certificate);
+  to.setChecksAcls(from.checks_acls);
+}
+
+doors::demands read(wire::Demands::Reader from) {
+  doors::demands to{.certificate = from.getCertificate(), .checks_acls = from.getChecksAcls()};
+  for (const auto scheme : limited(from.getLoginSchemes())) to.login_schemes.push_back(read_text(scheme));
+  return to;
+}
+
+void write(wire::AccessReport::Builder to, const access_report& from) {
+  write(to.initDemands(), from.demands);
+  write(to.initDemandsOfFile(), from.demands_of_file);
+  to.setWithdrawal(from.withdrawal.entry.c_str());
+  to.setMissesWithdrawal(from.withdrawal.is_missed);
+}
+
+access_report read(wire::AccessReport::Reader from) {
+  return {read(from.getDemands()),
+          read(from.getDemandsOfFile()),
+          {read_text(from.getWithdrawal()), from.getMissesWithdrawal()}};
+}
+
 void write(wire::RestartReport::Builder to, const restart_report& from) {
   to.setRequests(from.requests);
   if (!from.last) return;
@@ -401,6 +427,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   to.setStandbyLagMs(from.standby_lag_ms);
   to.setListedAt(address_text(from.listed_at).c_str());
   if (from.restart) write(to.initRestart(), *from.restart);
+  if (from.access) write(to.initAccess(), *from.access);
   to.setHttpTls(from.http_tls);
   to.setUptimeMs(from.uptime_ms);
   to.setMirrorProblem(static_cast<std::uint8_t>(from.mirror));
@@ -437,6 +464,7 @@ node_report read(wire::NodeReport::Reader from) {
   to.standby_lag_ms = from.getStandbyLagMs() < 0 ? -1 : read_amount(from.getStandbyLagMs());
   to.listed_at = read_address(from.getListedAt());
   if (from.hasRestart()) to.restart = read(from.getRestart());
+  if (from.hasAccess()) to.access = read(from.getAccess());
   to.http_tls = from.getHttpTls();
   to.uptime_ms = read_amount(from.getUptimeMs());
   to.mirror = read_enum(from.getMirrorProblem(), mirror_problem::awaits_machines);

@@ -15,7 +15,7 @@ constexpr std::int64_t stale_report_ms = 2000;
 
 /// The voters among `others` whose disk is bad in this way, if the stop would make the quorum depend on one of them.
 std::vector<node_id> needed_bad_disks(const ensemble_view& view, node_id id, const std::vector<node_id>& others,
-                                      health::state health::node_health::*condition) {
+                                      health::state health::node_health::* condition) {
   const auto is_bad = [&](node_id voter) {
     const auto* report = view.report_of(voter);
     return report != nullptr && report->health.*condition == health::state::critical;
@@ -80,6 +80,7 @@ std::vector<finding> diagnose(const ensemble_view& view, const std::vector<findi
   diagnose_memory(view, found);
   diagnose_restarts(view, found);
   diagnose_configuration(view, found);
+  diagnose_access(view, found);
   diagnose_extensions(view, found);
   diagnose_backups(view, found);
   diagnose_clients(view, found);

@@ -11,6 +11,7 @@
 #include "cluster/health/member_memory.hpp"
 #include "cluster/health/node_health.hpp"
 #include "cluster/members/membership.hpp"
+#include "cluster/status/access_report.hpp"
 #include "cluster/status/disk_usage.hpp"
 #include "cluster/status/restart_report.hpp"
 #include "cluster/status/tls_report.hpp"
@@ -170,6 +171,7 @@ struct node_report {
   endpoint listed_at{};           ///< its own entry in its configuration file
   node_id fenced_by = 0;          ///< it does not serve, because this member was recovered into a new ensemble
   std::optional<restart_report> restart{};  ///< nothing: its release has no restart check
+  std::optional<access_report> access{};    ///< nothing: an earlier release
   std::int64_t standby_lag_ms = -1;         ///< of an observer (standby_lag.hpp); -1: unknown, or it is a voter
 
   // ---- load and resources

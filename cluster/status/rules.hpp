@@ -14,6 +14,7 @@ void diagnose_memory(const ensemble_view&, std::vector<finding>&);
 void diagnose_clients(const ensemble_view&, std::vector<finding>&);
 void diagnose_resources(const ensemble_view&, std::vector<finding>&);
 void diagnose_configuration(const ensemble_view&, std::vector<finding>&);
+void diagnose_access(const ensemble_view&, std::vector<finding>&);
 void diagnose_restarts(const ensemble_view&, std::vector<finding>&);
 void diagnose_extensions(const ensemble_view&, std::vector<finding>&);
 void diagnose_mirror(const ensemble_view&, std::vector<finding>&);

@@ -37,6 +37,8 @@ groupadd --system --force troupe || exit
 id troupe > /dev/null 2>&1 || useradd --system --gid troupe --home-dir /var/lib/troupe --shell /sbin/nologin troupe
 
 %post
+# The node reads this record of `troupe apply`, which release 0.11 has installed for root alone.
+[ ! -f /etc/troupe/.history ] || { chgrp troupe /etc/troupe/.history && chmod 640 /etc/troupe/.history; }
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 [ "$1" != 1 ] || echo "Troupe is installed, and does not run yet. See /etc/troupe/node.conf, then: systemctl enable --now troupe"
 [ "$1" != 1 ] || echo "If Troupe is to replace ZooKeeper on this machine, do not start it. Use \`troupe migrate in\` instead."

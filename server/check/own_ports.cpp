@@ -14,6 +14,7 @@
 #include "base/net/io/socket.hpp"
 #include "base/socket_address.hpp"
 #include "base/text.hpp"
+#include "server/config/door_table.hpp"
 
 namespace troupe::actors {
 
@@ -22,39 +23,23 @@ namespace {
 /// 0, or why these addresses cannot be listened on. Binds as the node itself will.
 int try_bind(const std::vector<socket_address>& addresses) { return io::bind_all(addresses).empty() ? errno : 0; }
 
-struct listening_place {
-  endpoint where;
-  const char* key;
-};
-
-std::vector<listening_place> listening_places(const node_config& config) {
-  std::vector<listening_place> result;
-  if (config.client_port != 0) result.push_back({{config.client_address, config.client_port}, "client-port"});
-  if (config.secure_client_port != 0)
-    result.push_back({{config.secure_client_address, config.secure_client_port}, "secure-client-port"});
-  if (config.actor_port != 0) result.push_back({{config.actor_address, config.actor_port}, "actor-port"});
-  if (config.secure_actor_port != 0)
-    result.push_back({{config.actor_address, config.secure_actor_port}, "secure-actor-port"});
-  if (config.http_port != 0 && config.http_port_required)
-    result.push_back({{config.http_address, config.http_port}, "http-port"});
-  if (config.metrics_port != 0) result.push_back({{config.metrics_address, config.metrics_port}, "metrics-port"});
-  if (config.secure_metrics_port != 0 && config.secure_metrics_port != config.metrics_port)
-    result.push_back({{config.metrics_address, config.secure_metrics_port}, "secure-metrics-port"});
-  if (config.peer_address) result.push_back({*config.peer_address, "peer-address"});
-  return result;
+std::vector<door> required_doors(const node_config& config) {
+  auto table = doors_of(config);
+  std::erase_if(table, [](const door& one) { return one.is_optional; });
+  return table;
 }
 
-host_addresses look_up(const listening_place& place) {
+host_addresses look_up(const door& place) {
   const auto& [host, port] = place.where;
   auto found = resolve_host(host, port);
-  if (!found.error.empty())
-    found.error = "the host of '" + std::string(place.key) + "' (" + host + ") is unknown: " + found.error;
+  if (!found.error.empty()) found.error = "the host of '" + place.key + "' (" + host + ") is unknown: " + found.error;
   return found;
 }
 
-void check_port(const listening_place& place, const held_ports& held, std::chrono::steady_clock::time_point deadline,
+void check_port(const door& place, const held_ports& held, std::chrono::steady_clock::time_point deadline,
                 std::vector<std::string>& errors) {
-  const auto& [where, key] = place;
+  const auto& where = place.where;
+  const auto& key = place.key;
   const auto found = look_up(place);
   if (!found.error.empty()) {
     errors.push_back(found.error);
@@ -117,17 +102,17 @@ held_ports held_ports::of_process(pid_t id) {
 std::vector<std::string> unusable_ports(const node_config& config, const held_ports& held, std::int64_t timeout_ms) {
   std::vector<std::string> errors;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
-  for (const auto& place : listening_places(config)) check_port(place, held, deadline, errors);
+  for (const auto& place : required_doors(config)) check_port(place, held, deadline, errors);
   return errors;
 }
 
 std::vector<std::string> unresolved_names(const node_config& config) {
   std::vector<std::string> result;
-  for (const auto& place : listening_places(config)) {
+  for (const auto& place : required_doors(config)) {
     auto found = look_up(place);
     const auto& host = place.where.host;
     if (found.error.empty() && !is_numeric_host(host) && try_bind(found.addresses) == EADDRNOTAVAIL)
-      found.error = "the host of '" + std::string(place.key) + "' (" + host +
+      found.error = "the host of '" + place.key + "' (" + host +
                     ") has no address of this machine: check `id` and the DNS record";
     if (!found.error.empty()) result.push_back(std::move(found.error));
   }

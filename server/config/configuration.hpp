@@ -241,9 +241,7 @@ struct node_config {
   bool has_metrics_port() const { return metrics_port != 0 || secure_metrics_port != 0; }
   bool has_tls_for_clients() const { return client_port_tls || secure_client_port != 0 || secure_actor_port != 0; }
   /// Whether every client port refuses a client without a certificate. The HTTP ports then show the tree to no such caller either.
-  bool demands_certificates() const {
-    return client_port == 0 && actor_port == 0 && tls.of_clients == tls::demand::need;
-  }
+  bool demands_certificates() const;
   /// Unless the key `console` decides, the console is served only where nobody but this machine's users can reach it.
   bool has_console() const;
   tls::settings http_tls_settings() const;

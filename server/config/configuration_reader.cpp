@@ -16,6 +16,7 @@
 #include "cluster/members/members_record.hpp"
 #include "cluster/tree/acl.hpp"
 #include "server/config/configuration_value.hpp"
+#include "server/config/door_table.hpp"
 #include "server/config/key.hpp"
 #include "server/config/mirror_config.hpp"
 
@@ -180,12 +181,11 @@ class reader {
   /// The HTTP port opens first, so an optional one would take the port from the listener that needs it.
   void drop_optional_http_port_if_taken() {
     auto& c = result_.config;
-    const auto self = std::find_if(c.members.begin(), c.members.end(), [&](const auto& m) { return m.id == c.id; });
-    const bool is_for_peers = c.peer_address ? c.peer_address->port == c.http_port
-                                             : self != c.members.end() && self->address.port == c.http_port;
-    const bool is_for_clients = c.http_port == c.client_port || c.http_port == c.secure_client_port ||
-                                c.http_port == c.actor_port || c.http_port == c.secure_actor_port;
-    if (!c.http_port_required && (is_for_peers || is_for_clients)) c.http_port = 0;
+    const auto takes_port = [&](const door& one) {
+      return (one.serves_tree() || one.what == door::kind::peers) && one.where.port == c.http_port;
+    };
+    if (c.http_port_required) return;
+    if (std::ranges::any_of(doors_of(c), takes_port) || !door_conflicts(c).empty()) c.http_port = 0;
   }
 
   /// What no key can tell alone. Only for a file whose keys are right, so that no error is a consequence of another.
@@ -217,28 +217,7 @@ class reader {
         tree::digest_id(c.super_digest, c.digest_algorithm).name.size() != c.super_digest.size())
       wrong("troupe.super-digest",
             "'super-digest' is not a hash of 'digest-algorithm', which is " + c.digest_algorithm);
-    if (c.secure_client_port != 0 && c.secure_client_port == c.client_port &&
-        c.secure_client_address == c.client_address) {
-      wrong("troupe.secure-client-port", "clients with and without TLS cannot share the address " +
-                                             endpoint{c.client_address, c.client_port}.text());
-    }
-    if (c.actor_port != 0 && c.actor_port == c.client_port && c.actor_address == c.client_address) {
-      wrong("troupe.actor-port", "actor clients and ZooKeeper clients cannot share the address " +
-                                     endpoint{c.client_address, c.client_port}.text());
-    }
-    if (c.secure_actor_port != 0 && (c.secure_actor_port == c.actor_port || c.secure_actor_port == c.client_port ||
-                                     c.secure_actor_port == c.secure_client_port)) {
-      wrong("troupe.secure-actor-port", "'secure-actor-port' needs a port of its own: " +
-                                            std::to_string(c.secure_actor_port) + " is already used for other clients");
-    }
-    if (c.http_port != 0 && (c.http_port == c.client_port || c.http_port == c.actor_port)) {
-      wrong("troupe.http-port", "HTTP needs a port of its own: " + std::to_string(c.http_port) + " is for clients");
-    }
-    if (c.metrics_port != 0 && (c.metrics_port == c.client_port || c.metrics_port == c.actor_port ||
-                                (c.metrics_port == c.http_port && c.metrics_address == c.http_address))) {
-      wrong("troupe.metrics-port", "'metrics-port' needs a port of its own: " + std::to_string(c.metrics_port) +
-                                       " is already used for clients or as 'http-port'");
-    }
+    for (const auto& [key, text] : door_conflicts(c)) wrong("troupe." + key, text);
     if (c.members.empty()) {
       if (set_.count("peer-address") != 0) {
         wrong("troupe.peer-address",
@@ -257,12 +236,6 @@ class reader {
       wrong("troupe.members", "'members' has no voter with a weight above 0, so no leader can be elected");
     }
     if (!c.peer_address) c.peer_address = self->address;
-    if (c.peer_address && c.peer_address->port == c.client_port && c.peer_address->host == c.client_address) {
-      wrong("troupe.client-port", "clients and peers cannot share the address " + c.peer_address->text());
-    }
-    if (c.peer_address && c.peer_address->port == c.actor_port && c.peer_address->host == c.actor_address) {
-      wrong("troupe.actor-port", "actor clients and peers cannot share the address " + c.peer_address->text());
-    }
   }
 
   std::string file_;

@@ -40,7 +40,7 @@ struct ticks {
 /// Names a member of a member, where a row expects a pointer to a member.
 template <class Outer, class Inner>
 auto nested(Outer outer, Inner inner) {
-  return [ outer, inner ](auto& config) -> auto& { return config.*outer.*inner; };
+  return [outer, inner](auto& config) -> auto& { return config.*outer.*inner; };
 }
 
 /// What makes a running node use a new value of a key.
@@ -49,6 +49,16 @@ enum class applied_by {
   reload,
   reload_while_set,   ///< A reload exchanges the value, but only a restart adds or removes the key.
   restart_to_enable,  ///< Only a start reads the key, so a running node needs nothing when it becomes false.
+};
+
+/// How a key decides who gets in, and so which of its changes can lock somebody out. "Off" is an empty value, 0 or false.
+enum class access_role {
+  none,
+  opens,      ///< A port or a permission: turning it off does.
+  address,    ///< Any change does, except one from loopback or to all addresses.
+  admits,     ///< It names who gets in, and nobody does while it is off: any change does, except turning it on.
+  superuser,  ///< It names superusers, and is otherwise like `admits`.
+  restricts,  ///< Any change does, except turning it off.
 };
 
 template <class Config>
@@ -62,7 +72,7 @@ struct key {
     print = [=](const Config& from) { return type.print(std::invoke(member, from)); };
 
     using value_type = std::remove_cvref_t<std::invoke_result_t<Member, Config&>>;
-    if constexpr (requires(value_type & value) { type.make_absolute(value, std::filesystem::path{}); }) {
+    if constexpr (requires(value_type& value) { type.make_absolute(value, std::filesystem::path{}); }) {
       make_absolute = [=](Config& config, const std::filesystem::path& directory) {
         type.make_absolute(std::invoke(member, config), directory);
       };
@@ -109,11 +119,18 @@ struct key {
     return result;
   }
 
+  key decides_access(access_role how) const {
+    auto result = *this;
+    result.access = how;
+    return result;
+  }
+
   std::string name;
   std::string description;
   std::string default_text;
   bool is_hidden = false;
   applied_by applied = applied_by::restart;
+  access_role access = access_role::none;
   std::function<problem(const caf::config_value&, Config&)> parse;
   std::function<std::string(const Config&)> print;  ///< in the file's syntax; empty: the key is not set
   // The following are null where they do not apply.
@@ -139,6 +156,9 @@ const key<Config>* find_key(const table<Config>& rows, const std::string& name) 
 /// Whether a running node gets this change only by a restart. The values are as `print` returns them. A name that is not in
 /// node_keys(), such as "backup.to" or one of CAF's, needs a restart.
 bool needs_restart(const std::string& name, const std::string& before, const std::string& after);
+
+/// Whether this change can lock out somebody whom the node has admitted. The values are as `print` returns them.
+bool narrows_access(const key<node_config>&, const std::string& before, const std::string& after);
 
 template <class Config>
 void set_defaults(const table<Config>& rows, Config& config) {

@@ -1,4 +1,5 @@
 /// The keys of the group [troupe]. Each row is: name, member, type, default, description. A key needs a restart unless it is `reloaded`.
+/// A key that decides who gets in has `decides_access`.
 /// After a change here, regenerate the reference: see README.md.
 
 #include <openssl/evp.h>
@@ -42,6 +43,7 @@ void require_certificates_if_ca_is_set(node_config& config) {
 
 table<node_config> make_node_keys() {
   using c = node_config;
+  using enum access_role;
   using pem = tls::settings;
   using strings = std::vector<std::string>;
   constexpr std::size_t pib = 1024 * tib;
@@ -63,19 +65,19 @@ table<node_config> make_node_keys() {
        "`troupe migrate back --in-place` writes its export to the first."},
 
       // ---- client ports
-      {"client-address", &c::client_address, host_name, "127.0.0.1",
+      key<c>{"client-address", &c::client_address, host_name, "127.0.0.1",
        "Address on which to listen for clients. \"0.0.0.0\" means all addresses of the machine, including IPv6. A host "
-       "name means all addresses of that name."},
-      {"client-port", &c::client_port, port_number, 2181,
+       "name means all addresses of that name."}.decides_access(address),
+      key<c>{"client-port", &c::client_port, port_number, 2181,
        "Port for ZooKeeper clients without TLS. With 0, only TLS clients are served. A file that sets "
-       "`secure-client-port` or `secure-actor-port` must set this key too."},
-      {"client-port-tls", &c::client_port_tls, boolean{}, false,
-       "If true, `client-port` also accepts clients that use TLS. ZooKeeper calls it `client.portUnification`."},
-      {"secure-client-port", &c::secure_client_port, port_number, 0,
-       "Port for ZooKeeper clients that use [TLS](security.md#tls-for-clients). 0 disables the port."},
-      {"secure-client-address", &c::secure_client_address, host_name,
+       "`secure-client-port` or `secure-actor-port` must set this key too."}.decides_access(opens),
+      key<c>{"client-port-tls", &c::client_port_tls, boolean{}, false,
+       "If true, `client-port` also accepts clients that use TLS. ZooKeeper calls it `client.portUnification`."}.decides_access(opens),
+      key<c>{"secure-client-port", &c::secure_client_port, port_number, 0,
+       "Port for ZooKeeper clients that use [TLS](security.md#tls-for-clients). 0 disables the port."}.decides_access(opens),
+      key<c>{"secure-client-address", &c::secure_client_address, host_name,
        derived<c>{"`client-address`", [](c& config) { config.secure_client_address = config.client_address; }},
-       "Address on which `secure-client-port` listens."},
+       "Address on which `secure-client-port` listens."}.decides_access(address),
       key<c>{"tls-certificate", nested(&c::tls, &pem::certificate), pem_file, unset{},
        "PEM file with the node's certificate, followed by any intermediate certificates, or a JKS or PKCS#12 "
        "[key store](security.md#key-stores-and-passwords). Required if a port uses TLS."}.reloaded(),
@@ -87,44 +89,44 @@ table<node_config> make_node_keys() {
       key<c>{"tls-key-password-file", nested(&c::tls, &pem::key_password_file), file_path{}, unset{},
        "File that contains `tls-key-password`. It takes precedence over that key."}.reloaded(),
       key<c>{"tls-ca", nested(&c::tls, &pem::authorities), pem_file, unset{},
-       "PEM file or trust store with the CA certificates that sign client certificates."}.reloaded(),
+       "PEM file or trust store with the CA certificates that sign client certificates."}.reloaded().decides_access(admits),
       key<c>{"tls-ca-password", nested(&c::tls, &pem::authorities_password), password, unset{},
        "Password of the trust store `tls-ca`."}.hidden().reloaded(),
       key<c>{"tls-ca-password-file", nested(&c::tls, &pem::authorities_password_file), file_path{}, unset{},
        "File that contains `tls-ca-password`. It takes precedence over that key."}.reloaded(),
       key<c>{"tls-crl", nested(&c::tls, &pem::revocation_lists), file_path{}, unset{},
        "File with [certificate revocation lists](security.md#revoking-certificates), in PEM or DER. They apply at every "
-       "port, including the peer port."}.reloaded(),
+       "port, including the peer port."}.reloaded().decides_access(restricts),
       key<c>{"tls-client-certificates", nested(&c::tls, &pem::of_clients),
        choice<tls::demand>{{{"need", tls::demand::need}, {"want", tls::demand::want}, {"none", tls::demand::none}}},
        derived<c>{"\"need\" if `tls-ca` is set", require_certificates_if_ca_is_set},
        "Whether TLS clients must present a certificate. \"need\" requires a certificate, \"want\" makes it optional, and "
-       "\"none\" does not ask for one."}.printed_if(&c::speaks_tls).reloaded(),
+       "\"none\" does not ask for one."}.printed_if(&c::speaks_tls).reloaded().decides_access(admits),
       key<c>{"tls-protocols", nested(&c::tls, &pem::protocols), tls_versions, strings{},
        "TLS versions that clients may use, of \"TLSv1.2\" and \"TLSv1.3\". An empty list allows both."}.reloaded(),
       key<c>{"tls-ciphers", nested(&c::tls, &pem::ciphers), cipher_suites, strings{},
        "Cipher suites that clients may use, by their IANA names. An empty list allows OpenSSL's defaults."}.reloaded(),
-      {"actor-port", &c::actor_port, port_number, 0,
+      key<c>{"actor-port", &c::actor_port, port_number, 0,
        "Port for actor clients (`schema/client.capnp`). 0 disables the port. The limits on connections and requests "
-       "apply separately to this port and to the client port."},
-      {"secure-actor-port", &c::secure_actor_port, port_number, 0,
-       "Port for actor clients that use [TLS](security.md#the-other-ports). 0 disables the port."},
-      {"actor-address", &c::actor_address, host_name,
+       "apply separately to this port and to the client port."}.decides_access(opens),
+      key<c>{"secure-actor-port", &c::secure_actor_port, port_number, 0,
+       "Port for actor clients that use [TLS](security.md#the-other-ports). 0 disables the port."}.decides_access(opens),
+      key<c>{"actor-address", &c::actor_address, host_name,
        derived<c>{"`client-address`", [](c& config) { config.actor_address = config.client_address; }},
-       "Address on which both actor ports listen."},
+       "Address on which both actor ports listen."}.decides_access(address),
 
       // ---- HTTP
-      {"http-port", &c::http_port, port_number, 0,
+      key<c>{"http-port", &c::http_port, port_number, 0,
        "Port for [metrics, admin commands, health probes and the console](monitoring.md#the-http-port). 0 disables the "
-       "port. `troupe up` gives each node an HTTP port."},
-      {"http-address", &c::http_address, host_name, "127.0.0.1",
-       "Address on which `http-port` listens."},
+       "port. `troupe up` gives each node an HTTP port."}.decides_access(opens),
+      key<c>{"http-address", &c::http_address, host_name, "127.0.0.1",
+       "Address on which `http-port` listens."}.decides_access(address),
       {"http-port-required", &c::http_port_required, boolean{}, true,
        "If false, the node starts without `http-port` when it cannot open that port."},
       {"http-tls", &c::http_tls, boolean{}, false,
        "If true, `http-port` uses TLS."},
-      {"http-tls-required", &c::http_tls_required, boolean{}, true,
-       "If false, a port with `http-tls` also accepts plain HTTP."},
+      key<c>{"http-tls-required", &c::http_tls_required, boolean{}, true,
+       "If false, a port with `http-tls` also accepts plain HTTP."}.decides_access(restricts),
       key<c>{"http-certificate", nested(&c::http_identity, &pem::certificate), pem_file,
        unset{"`tls-certificate`, with its key and password"},
        "PEM file or key store with the certificate that `http-port` presents."}.reloaded(),
@@ -138,22 +140,22 @@ table<node_config> make_node_keys() {
       {"http-commands-path", &c::http_commands_path,
        string_value{"a path such as \"/commands\", without a slash at its end", is_url_path}, "/commands",
        "URL path of the admin commands. ZooKeeper calls it `admin.commandURL`."},
-      {"http-snapshot", &c::http_snapshot, boolean{}, true,
-       "Serves the [admin command `snapshot`](backup.md#a-backup-as-one-file). ZooKeeper calls it `admin.snapshot.enabled`."},
+      key<c>{"http-snapshot", &c::http_snapshot, boolean{}, true,
+       "Serves the [admin command `snapshot`](backup.md#a-backup-as-one-file). ZooKeeper calls it `admin.snapshot.enabled`."}.decides_access(opens),
       {"http-snapshot-interval", &c::http_snapshot_interval_ms, duration{0, day_ms}, 300,
        "Minimum time between two snapshots. ZooKeeper calls it `admin.rateLimiterIntervalInMS`."},
       {"http-names", &c::http_names, string_list{"a list of names such as [\"zk1.example.org\"]"}, strings{},
        "Host names by which browsers may reach this node, in addition to its addresses and the names in this file."},
-      {"console", &c::console, boolean{}, unset{"true if `http-address` is loopback"},
+      key<c>{"console", &c::console, boolean{}, unset{"true if `http-address` is loopback"},
        "Whether the HTTP port serves the [console](console.md), a web page that shows the node and its "
-       "tree. With a zoo.cfg, the default is false."},
-      {"metrics-port", &c::metrics_port, port_number, 0,
-       "A second HTTP port that serves only metrics and health probes, without TLS. 0 disables the port."},
-      {"metrics-address", &c::metrics_address, host_name,
+       "tree. With a zoo.cfg, the default is false."}.decides_access(opens),
+      key<c>{"metrics-port", &c::metrics_port, port_number, 0,
+       "A second HTTP port that serves only metrics and health probes, without TLS. 0 disables the port."}.decides_access(opens),
+      key<c>{"metrics-address", &c::metrics_address, host_name,
        derived<c>{"`http-address`", [](c& config) { config.metrics_address = config.http_address; }},
-       "Address on which `metrics-port` and `secure-metrics-port` listen."},
-      {"secure-metrics-port", &c::secure_metrics_port, port_number, 0,
-       "The same as `metrics-port`, with TLS. If both are equal, one port accepts both. 0 disables the port."},
+       "Address on which `metrics-port` and `secure-metrics-port` listen."}.decides_access(address),
+      key<c>{"secure-metrics-port", &c::secure_metrics_port, port_number, 0,
+       "The same as `metrics-port`, with TLS. If both are equal, one port accepts both. 0 disables the port."}.decides_access(opens),
       key<c>{"metrics-certificate", nested(&c::metrics_tls, &pem::certificate), pem_file, unset{},
        "PEM file or key store with the certificate of `secure-metrics-port`."}.reloaded(),
       key<c>{"metrics-key", nested(&c::metrics_tls, &pem::key), pem_file,
@@ -162,7 +164,7 @@ table<node_config> make_node_keys() {
       key<c>{"metrics-key-password", nested(&c::metrics_tls, &pem::key_password), password, unset{},
        "Password of the key store `metrics-certificate` or of the encrypted `metrics-key`."}.hidden().reloaded(),
       key<c>{"metrics-ca", nested(&c::metrics_tls, &pem::authorities), pem_file, unset{},
-       "If set, callers of `secure-metrics-port` need a certificate of a CA in this file."}.reloaded(),
+       "If set, callers of `secure-metrics-port` need a certificate of a CA in this file."}.reloaded().decides_access(restricts),
       key<c>{"metrics-ca-password", nested(&c::metrics_tls, &pem::authorities_password), password, unset{},
        "Password of the trust store `metrics-ca`."}.hidden().reloaded(),
 
@@ -186,13 +188,13 @@ table<node_config> make_node_keys() {
        "If false, `reconfig` requests fail with RECONFIGDISABLED, except those of `troupe member` with the `peer-secret`."},
       {"peer-secret", &c::link_secret, file_path{}, unset{},
        "File with a [shared secret](security.md#peer-connections) by which the nodes authenticate each other."},
-      {"peer-secret-alternative", &c::second_link_secret, file_path{}, unset{},
-       "File with a second secret that this node accepts, for a [rotation](security.md#rotating-the-secret)."},
+      key<c>{"peer-secret-alternative", &c::second_link_secret, file_path{}, unset{},
+       "File with a second secret that this node accepts, for a [rotation](security.md#rotating-the-secret)."}.decides_access(admits),
       {"peer-secret-section", &c::link_secret_section, string_value{"the name of a section, a string"}, unset{},
        "If set, `peer-secret` is a JAAS file, and the secret is derived from this section, such as \"QuorumServer\"."},
-      {"peer-secret-required", &c::link_secret_required, boolean{}, true,
+      key<c>{"peer-secret-required", &c::link_secret_required, boolean{}, true,
        "If false, peers without the secret are also accepted, as during its rollout. Unless this key is false, a peer port "
-       "beyond loopback needs `peer-secret` or `peer-tls-certificate`."},
+       "beyond loopback needs `peer-secret` or `peer-tls-certificate`."}.decides_access(restricts),
       key<c>{"peer-tls-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
        "PEM file with this node's certificate for [TLS between nodes](security.md#peer-connections), followed by any "
        "intermediate certificates, or a JKS or PKCS#12 key store."}.reloaded(applied_by::reload_while_set),
@@ -204,7 +206,7 @@ table<node_config> make_node_keys() {
       key<c>{"peer-tls-key-password-file", nested(&c::link_tls, &pem::key_password_file), file_path{}, unset{},
        "File that contains `peer-tls-key-password`. It takes precedence over that key."}.reloaded(),
       key<c>{"peer-tls-ca", nested(&c::link_tls, &pem::authorities), pem_file, unset{},
-       "PEM file or trust store with the CA certificates that sign node certificates. Required with `peer-tls-certificate`."}.reloaded(),
+       "PEM file or trust store with the CA certificates that sign node certificates. Required with `peer-tls-certificate`."}.reloaded().decides_access(admits),
       key<c>{"peer-tls-ca-password", nested(&c::link_tls, &pem::authorities_password), password, unset{},
        "Password of the trust store `peer-tls-ca`."}.hidden().reloaded(),
       key<c>{"peer-tls-ca-password-file", nested(&c::link_tls, &pem::authorities_password_file), file_path{}, unset{},
@@ -213,10 +215,10 @@ table<node_config> make_node_keys() {
        "As `tls-protocols`, between nodes."}.reloaded(),
       key<c>{"peer-tls-ciphers", nested(&c::link_tls, &pem::ciphers), cipher_suites, strings{},
        "As `tls-ciphers`, between nodes."}.reloaded(),
-      {"peer-tls-verify-names", &c::link_verifies_names, boolean{}, true,
-       "If false, a peer's certificate need not name its host, so any certificate from `peer-tls-ca` passes as a node's."},
-      {"peer-tls-required", &c::link_tls_required, boolean{}, true,
-       "If false, peers without TLS are also accepted. Use this while rolling out certificates node by node."},
+      key<c>{"peer-tls-verify-names", &c::link_verifies_names, boolean{}, true,
+       "If false, a peer's certificate need not name its host, so any certificate from `peer-tls-ca` passes as a node's."}.decides_access(restricts),
+      key<c>{"peer-tls-required", &c::link_tls_required, boolean{}, true,
+       "If false, peers without TLS are also accepted. Use this while rolling out certificates node by node."}.decides_access(restricts),
 
       // ---- mirror of ZooKeeper
       {"mirror", &c::mirror_servers, string_value{"a string such as \"zk1:2888,zk2:2888,zk3:2888\"", is_server_list}, unset{},
@@ -357,15 +359,15 @@ table<node_config> make_node_keys() {
       key<c>{"super-digest", &c::super_digest, super_digest{}, unset{},
        "\"USER:HASH\" of the superuser, whom no ACL restricts. As in ZooKeeper's superDigest, HASH is the base64 of the "
        "hash of \"USER:PASSWORD\": `printf super:PASSWORD | openssl sha1 -binary | base64`. The client authenticates "
-       "with `addauth digest super:PASSWORD`."}.reloaded(),
-      {"digest-algorithm", &c::digest_algorithm,
+       "with `addauth digest super:PASSWORD`."}.reloaded().decides_access(superuser),
+      key<c>{"digest-algorithm", &c::digest_algorithm,
        string_value{"a hash algorithm such as \"sha1\", \"sha256\" or \"sha3-256\"", is_hash_algorithm}, "sha1",
        "Hash of the identities of scheme digest, such as \"sha256\" or \"sha3-256\". Set the same value on all nodes. After a "
-       "change, existing digest ACLs match nobody."},
-      {"digest-auth", &c::digest_auth, boolean{}, true,
-       "If false, `addauth digest` fails."},
-      {"skip-acl", &c::skips_acls, boolean{}, false,
-       "If true, no ACL restricts the clients of this node."},
+       "change, existing digest ACLs match nobody."}.decides_access(admits),
+      key<c>{"digest-auth", &c::digest_auth, boolean{}, true,
+       "If false, `addauth digest` fails."}.decides_access(opens),
+      key<c>{"skip-acl", &c::skips_acls, boolean{}, false,
+       "If true, no ACL restricts the clients of this node."}.decides_access(opens),
       {"bootstrap-acls", &c::bootstrap_acls,
        string_list{"a list of entries such as \"/app=sasl:ann:cdrwa\", for /, its children or /zookeeper/quota", is_bootstrap_acl}, strings{},
        "The ACLs with which a new ensemble begins, each as \"PATH=SCHEME:ID:PERMISSIONS\". PATH is `/`, "
@@ -373,34 +375,34 @@ table<node_config> make_node_keys() {
       {"ensemble-auth-names", &c::ensemble_auth_names, string_list{"a list of names"}, strings{},
        "Names by which clients know this ensemble. A client that sends another name with `addauth ensemble NAME` is "
        "disconnected."},
-      {"enforce-auth-schemes", &c::enforced_schemes,
+      key<c>{"enforce-auth-schemes", &c::enforced_schemes,
        string_list{"a list of authentication schemes, \"digest\", \"sasl\" and \"x509\"", is_auth_scheme}, strings{},
        "Any of \"digest\", \"sasl\" and \"x509\". If the list is not empty, a client that sends a request before it has "
-       "authenticated with one of these schemes is disconnected with SESSIONCLOSEDREQUIRESASLAUTH."},
+       "authenticated with one of these schemes is disconnected with SESSIONCLOSEDREQUIRESASLAUTH."}.decides_access(restricts),
       key<c>{"sasl-users", &c::sasl_users, file_path{}, unset{},
        "JAAS file with the users of [SASL DIGEST-MD5](security.md#sasl-with-passwords), or with the keytab for Kerberos. "
-       "SIGHUP reloads the users and the superusers."}.reloaded(),
+       "SIGHUP reloads the users and the superusers."}.reloaded().decides_access(admits),
       key<c>{"sasl-section", &c::sasl_section, string_value{"the name of a section, a string"}, "Server",
-       "Section of `sasl-users` that the node reads."}.reloaded(),
+       "Section of `sasl-users` that the node reads."}.reloaded().decides_access(admits),
       key<c>{"jaas-properties", &c::jaas_properties, definition_list{{"a list such as [\"NAME=VALUE\"]"}}, unset{},
-       "Values for `${NAME}` in JAAS files, as a list of \"NAME=VALUE\"."}.hidden().reloaded(),
-      {"sasl-allow-failed-clients", &c::allows_failed_sasl, boolean{}, false,
+       "Values for `${NAME}` in JAAS files, as a list of \"NAME=VALUE\"."}.hidden().reloaded().decides_access(admits),
+      key<c>{"sasl-allow-failed-clients", &c::allows_failed_sasl, boolean{}, false,
        "If true, a client whose SASL login fails stays connected without that identity, unless `enforce-auth-schemes` has "
-       "\"sasl\"."},
+       "\"sasl\"."}.decides_access(opens),
       key<c>{"sasl-super-user", &c::sasl_super_user, string_value{"the name of a user, a string"}, unset{},
-       "The SASL identity, of DIGEST-MD5 or Kerberos, that is a superuser."}.reloaded(),
+       "The SASL identity, of DIGEST-MD5 or Kerberos, that is a superuser."}.reloaded().decides_access(superuser),
       key<c>{"sasl-super-users", &c::more_sasl_super_users, string_list{"a list of names of users"}, strings{},
-       "Further SASL identities that are superusers."}.reloaded(),
-      {"kerberos-keytab", &c::kerberos_keytab, file_path{}, unset{"`keyTab` in `sasl-users`"},
-       "Keytab with the key of the service, which enables [Kerberos](security.md#kerberos) logins."},
-      {"kerberos-principal", &c::kerberos_principal, string_value{"a principal such as \"zookeeper/HOST@REALM\""},
+       "Further SASL identities that are superusers."}.reloaded().decides_access(superuser),
+      key<c>{"kerberos-keytab", &c::kerberos_keytab, file_path{}, unset{"`keyTab` in `sasl-users`"},
+       "Keytab with the key of the service, which enables [Kerberos](security.md#kerberos) logins."}.decides_access(admits),
+      key<c>{"kerberos-principal", &c::kerberos_principal, string_value{"a principal such as \"zookeeper/HOST@REALM\""},
        unset{"`principal` in `sasl-users`, or any in the keytab"},
-       "Principal of the service for which clients must present a ticket."},
+       "Principal of the service for which clients must present a ticket."}.decides_access(restricts),
       {"kerberos-config", &c::kerberos_config, file_path{}, unset{"`KRB5_CONFIG`, or /etc/krb5.conf"},
        "Kerberos configuration file."},
-      {"kerberos-auth-to-local", nested(&c::kerberos_identities, &kerberos::identity_settings::auth_to_local),
+      key<c>{"kerberos-auth-to-local", nested(&c::kerberos_identities, &kerberos::identity_settings::auth_to_local),
        string_value{"rules such as \"DEFAULT\", a string"}, "DEFAULT",
-       "[Rules](security.md#kerberos) that map a principal to a short name."},
+       "[Rules](security.md#kerberos) that map a principal to a short name."}.decides_access(admits),
       {"kerberos-remove-host", nested(&c::kerberos_identities, &kerberos::identity_settings::removes_host), boolean{}, false,
        "If true, a Kerberos identity omits the \"/host\" of its principal."},
       {"kerberos-remove-realm", nested(&c::kerberos_identities, &kerberos::identity_settings::removes_realm), boolean{}, false,
@@ -408,7 +410,7 @@ table<node_config> make_node_keys() {
       key<c>{"x509-super-user", &c::x509_super_user,
        string_value{"a name as whoAmI reports it, such as \"CN=admin,O=Example\"", is_certificate_subject}, unset{},
        "Subject of the [client certificate](security.md#certificates-as-identities) whose owner is a superuser, such as "
-       "\"CN=admin\"."}.reloaded(),
+       "\"CN=admin\"."}.reloaded().decides_access(superuser),
       {"audit", &c::audit_file, file_path{"the path of a file, or \"log\"", "log"}, unset{},
        "File for the [audit log](security.md#audit-log) of writes, sign-ins and refusals. \"log\" means the server log."},
       {"audit-format", &c::audit_form,
@@ -477,6 +479,27 @@ bool needs_restart(const std::string& name, const std::string& before, const std
   if (row->applied == applied_by::reload_while_set) return before.empty() || after.empty();
   // Nodes without data that wait for `--new` must start again before they bootstrap.
   return row->applied == applied_by::restart_to_enable && after != "false";
+}
+
+bool narrows_access(const key<node_config>& row, const std::string& before, const std::string& after) {
+  if (before == after) return false;
+  const auto is_off = [](const std::string& value) {
+    return value.empty() || value == "[]" || value == "0" || value == "false";
+  };
+  switch (row.access) {
+    case access_role::opens:
+      return is_off(after) && !is_off(before);
+    case access_role::address:
+      return before != R"("127.0.0.1")" && after != R"("0.0.0.0")" && after != R"("::")";
+    case access_role::admits:
+    case access_role::superuser:
+      return !is_off(before);
+    case access_role::restricts:
+      return !is_off(after);
+    case access_role::none:
+      break;
+  }
+  return false;
 }
 
 }  // namespace troupe::keys

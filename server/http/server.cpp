@@ -220,6 +220,7 @@ struct server::impl {
     } catch (const wrong_credentials& e) {
       return error_response(403, e.what());
     } catch (const no_answer& e) {
+      if (misses_withdrawal()) return error_response(503, missed_withdrawal_text);
       return error_response(503, has_leader() ? e.what() : reason_for_no_leader());
     } catch (const std::exception& e) {
       return error_response(500, e.what());
@@ -229,6 +230,10 @@ struct server::impl {
   // ---- handlers
 
   bool has_leader() const { return of_node.stats->role != node_stats::role_is::looking; }
+
+  static constexpr auto missed_withdrawal_text =
+      "this node serves no clients, because it has missed a deployment that withdrew access: run `troupe deploy`";
+  bool misses_withdrawal() const { return of_node.stats->withdrawal.get()->is_missed; }
 
   std::string reason_for_no_leader() const {
     const auto now = of_node.stats->status.get();
@@ -240,10 +245,11 @@ struct server::impl {
   response readiness(bool verbose) const {
     const auto now = of_node.stats->status.get();
     const bool lacks_vote = has_leader() && now && status::awaits_vote(now->view, config.id);
-    const bool ready = has_leader() && !lacks_vote && !of_node.stats->has_returned;
+    const bool ready = has_leader() && !lacks_vote && !of_node.stats->has_returned && !misses_withdrawal();
     std::string text = ready ? "ok\n" : "this node has no leader, so it does not serve clients\n";
     if (lacks_vote) text = "the configuration file makes this node a voter, but it has no vote yet\n";
     if (of_node.stats->has_returned) text = "the clients have returned to ZooKeeper\n";
+    if (misses_withdrawal()) text = std::string(missed_withdrawal_text) + "\n";
     if (now && (verbose || !ready)) {
       for (const auto& found : now->findings)
         text += fmt::format("{} [{}]: {}\n", status::name_of(found.level), found.id, printable(found.summary));

@@ -12,6 +12,8 @@
 #include "cluster/members/member_lines.hpp"
 #include "persistence/backup/worker/lease.hpp"
 #include "server/config/credentials.hpp"
+#include "server/config/deployed_history.hpp"
+#include "server/config/door_table.hpp"
 #include "server/config/memory_limit.hpp"
 #include "server/node/disk_usage_meter.hpp"
 
@@ -142,6 +144,7 @@ commit::settings processor_settings_of(const node_config& c, zxid_t committed) {
   if (c.memory_bytes != 0) s.max_queued_write_bytes = std::min(s.max_queued_write_bytes, c.memory_bytes / 4);
   s.alone = c.alone();
   s.takes_mirror_orders = c.mirrors();
+  s.deployed = deployed_history_of(c);
   for (const auto& secret : operator_secrets_of(c))
     s.operator_tokens.push_back(peer::operator_token(secret, c.ensemble));
   if (c.http_port != 0) s.http_token = http_port_token();
@@ -233,7 +236,8 @@ status_settings status_settings_of(const node_config& c) {
           .fenced_by = c.fenced_by,
           .http_address = {c.http_address, c.http_port},
           .http_tls = c.http_tls,
-          .repository_directory = repository_directory_of(c)};
+          .repository_directory = repository_directory_of(c),
+          .demands = demands_of(c)};
 }
 
 backup_settings backup_settings_of(const node_config& c) {

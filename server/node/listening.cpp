@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "base/text.hpp"
+#include "server/config/door_table.hpp"
 #include "server/config/open_doors.hpp"
 
 namespace troupe {
@@ -21,6 +22,13 @@ std::string text_of(const io::listener& l) {
 /// Users of Testcontainers and similar tools wait for ZooKeeper's log line, and some of them also match its HOST/ADDRESS:PORT.
 void log_binding_like_zookeeper(const std::string& host, std::uint16_t port) {
   spdlog::info("binding to port " + host + "/" + endpoint{host, port}.text() + " has succeeded");
+}
+
+io::listener open_door(const door& one) {
+  auto port = io::listen_on(one.where.host, one.where.port, listen_backlog);
+  spdlog::info("listening for " + one.callers + " at " + text_of(port));
+  if (one.what == door::kind::secure_clients) log_binding_like_zookeeper(one.where.host, port.port);
+  return port;
 }
 
 }  // namespace
@@ -68,18 +76,10 @@ io::listener open_peer_port(const node_config& config) {
 node_ports open_ports(const node_config& config) {
   node_ports ports;
   if (config.client_port != 0) ports.clients = open_client_port(config);
-  if (config.secure_client_port != 0) {
-    ports.secure_clients = io::listen_on(config.secure_client_address, config.secure_client_port, listen_backlog);
-    spdlog::info("listening for TLS clients at " + text_of(ports.secure_clients));
-    log_binding_like_zookeeper(config.secure_client_address, ports.secure_clients.port);
-  }
-  if (config.actor_port != 0) {
-    ports.actors = io::listen_on(config.actor_address, config.actor_port, listen_backlog);
-    spdlog::info("listening for actor clients at " + text_of(ports.actors));
-  }
-  if (config.secure_actor_port != 0) {
-    ports.secure_actors = io::listen_on(config.actor_address, config.secure_actor_port, listen_backlog);
-    spdlog::info("listening for TLS actor clients at " + text_of(ports.secure_actors));
+  for (const auto& one : doors_of(config)) {
+    if (one.what == door::kind::secure_clients) ports.secure_clients = open_door(one);
+    if (one.what == door::kind::actors) ports.actors = open_door(one);
+    if (one.what == door::kind::secure_actors) ports.secure_actors = open_door(one);
   }
   if (config.peer_address) ports.peers = open_peer_port(config);
   return ports;

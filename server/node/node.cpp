@@ -32,6 +32,8 @@
 #include "server/check/background_checker.hpp"
 #include "server/check/restart_check.hpp"
 #include "server/config/conf_report.hpp"
+#include "server/config/deployed_history.hpp"
+#include "server/config/door_table.hpp"
 #include "server/config/memory_limit.hpp"
 #include "server/http/server.hpp"
 #include "server/node/checkpoint_request_watch.hpp"
@@ -396,6 +398,7 @@ class node_process {
       accounts.binds_sessions = binds_sessions(running);
       demands_certificates_ = accounts.demands_certificates;
       all_.commit.send(std::move(accounts));
+      all_.status.send(msg::own_demands{demands_of(running), demands_of(fresh)});
       jaas_file = fresh.sasl_users;
     };
     reload.add("users and superusers", send_accounts);
@@ -411,6 +414,7 @@ class node_process {
       all_.status.send(listed_members_of(fresh));
     };
     reload.add("the list of members", send_members);
+    reload.when_access_is_current([this](const node_config& fresh) { all_.commit.send(deployed_history_of(fresh)); });
   }
 
   void start_actors() {

@@ -87,8 +87,17 @@ std::optional<setting_map> reloader::reload() {
     spdlog::error(fmt::format("reload failed for {} of {} parts; the others were applied", failures, hooks_.size()));
     return std::nullopt;
   }
+  if (on_current_access_ && !needs_restart_to_narrow(fresh.config)) on_current_access_(fresh.config);
   spdlog::info("reload complete");
   return effective_settings(fresh.config, {});
+}
+
+bool reloader::needs_restart_to_narrow(const node_config& fresh) const {
+  return std::ranges::any_of(keys::node_keys(), [&](const auto& row) {
+    const auto before = row.print(source_.at_start);
+    const auto after = row.print(fresh);
+    return keys::needs_restart(row.name, before, after) && keys::narrows_access(row, before, after);
+  });
 }
 
 void reloader::warn_of_other_changes(const node_config& fresh) const {

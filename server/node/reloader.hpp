@@ -38,6 +38,8 @@ class reloader {
 
   /// Call it before the first request. `what` names the hook in the log. The table of keys marks the keys that the hooks apply.
   void add(std::string what, hook);
+  /// Call it before the first request. The hook runs last, and only if the node then admits nobody whom the files refuse.
+  void when_access_is_current(hook last) { on_current_access_ = std::move(last); }
 
   /// Does not block. Requests that arrive during a reload cause one more.
   void request();
@@ -54,11 +56,13 @@ class reloader {
   void run();
   /// Returns the settings of the files, or nothing after a failure.
   std::optional<setting_map> reload();
+  bool needs_restart_to_narrow(const node_config& fresh) const;
   void warn_of_other_changes(const node_config& fresh) const;
   void warn_of_changes_for_caf(const caf_settings& fresh) const;
 
   const reload_source& source_;
   std::vector<named_hook> hooks_;
+  hook on_current_access_;
   actors::running_settings_file running_;
 
   std::mutex mutex_;  ///< guards the two flags and the inspection

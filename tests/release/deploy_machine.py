@@ -148,7 +148,7 @@ class Ensemble(DeploymentTest):
     def keep_a_revocation(self):
         self.here("troupe certs --dir=prod --revoke app")
         self.configure("memory", '"64MiB"')
-        self.assertIn("the new files stay installed, because this step changes the revocation list", self.deploy(succeeds=False))
+        self.assertIn("the new files stay installed, because this step changes the file ca.crl", self.deploy(succeeds=False))
         self.configure("memory", '"1GiB"')
         self.deploy()
         self.machines.wait_for_output(1, "troupe status", "3 of 3 voters in sync")

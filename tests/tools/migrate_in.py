@@ -266,7 +266,25 @@ class MigrateIn(harness.CommandTest):
         self.assertIn("this node demands a login by sasl", self.run_migrate(*back, code=2))
         for cure in "--accept-open-access", "-Dzookeeper.sessionRequireClientSASLAuth=true":
             self.run_migrate(*back, cure)
+        self.check_that_withdrawn_access_does_not_return(back[:-1])
         self.passed = True
+
+    def check_that_withdrawn_access_does_not_return(self, back):
+        section = "Server {{ org.apache.zookeeper.server.auth.DigestLoginModule required {}; }};"
+        old = self.write(section.format('user_ann="old" user_bob="his"'), "old.conf")
+        new = self.write(section.format('user_ann="new"'), "new.conf")
+        users = *back, f"-Djava.security.auth.login.config={old}", f"--set=sasl-users={new}"
+        refusal = self.run_migrate(*users, code=2)
+        for text in "the new password of the user ann", "the removed user bob":
+            self.assertIn(text, refusal)
+        self.run_migrate(*users, "--accept-open-access")
+
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "node")[0], 0)
+        with open(self.machines.path(1, "zoo.cfg"), "a") as file:
+            print(f"secureClientPort={harness.free_ports(1)}\nssl.keyStore.location={self.dir}/node.pem",
+                  f"ssl.trustStore.location={self.dir}/ca.pem", sep="\n", file=file)
+        self.run_migrate(*back)
+        self.assertIn("tls-crl does not revoke", self.run_migrate(*back, f"--set=tls-crl={self.dir}/ca.crl", code=2))
 
     def test_a_standalone_server_without_its_transaction_log_is_refused(self):
         machines = self.machines_with((0, []))

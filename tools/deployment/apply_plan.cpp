@@ -114,6 +114,14 @@ bool has_other_history(const machine_state& machine, const file_set& wanted) {
   return !knows_history(wanted.history, machine.installed.history);
 }
 
+/// The withdrawal that the new history lacks, so that the node would serve no clients with it. Empty if there is none.
+std::string unknown_withdrawal(const machine_state& machine, const file_set& wanted) {
+  // A node that does not run reports none.
+  const bool takes_own = machine.stored_withdrawal.empty() && has_other_history(machine, wanted);
+  const auto& entry = takes_own ? machine.ended_withdrawal : machine.stored_withdrawal;
+  return std::ranges::contains(wanted.history, entry) ? "" : entry;
+}
+
 /// The keys of the machine that the new key file lacks.
 std::vector<std::string> dropped_backup_keys(const machine_state& machine, const file_set& wanted) {
   if (wanted.backup_keys.empty()) return {};
@@ -171,6 +179,12 @@ std::vector<std::string> unknown_changes(const machine_state& machine, const fil
         "this machine has a deployment from another copy of the directory, which these files would undo. "
         "Bring this copy up to date with " +
         update_command("DIR"));
+  else if (!unknown_withdrawal(machine, wanted).empty())
+    found.push_back(
+        "the ensemble has stored a withdrawal of access that this copy of the directory does not know, so the node "
+        "would serve no clients. Bring this copy up to date with " +
+        update_command("DIR") +
+        ". If no machine has that deployment any more, add --overwrite, and repeat the withdrawal");
   if (const auto dropped = dropped_backup_keys(machine, wanted); !dropped.empty())
     found.push_back("the new key file lacks the former keys " + joined(dropped, ", ") +
                     ", so their backups would be unreadable. If `troupe backup list` no longer shows them, add "
@@ -209,9 +223,12 @@ apply_plan plan_apply(const machine_state& machine, const file_set& wanted, cons
     plan.refusals.push_back(why);
     return plan;
   }
-  if (!consent.overwrites) plan.refusals = unknown_changes(machine, wanted);
+  if (consent.overwrites)
+    plan.undone_withdrawal = unknown_withdrawal(machine, wanted);
+  else
+    plan.refusals = unknown_changes(machine, wanted);
   if (const auto why = data_dir_refusal(machine); !why.empty()) plan.refusals.push_back(why);
-  if (plan.refusals.empty() && has_other_history(machine, wanted))
+  if (plan.refusals.empty() && (has_other_history(machine, wanted) || !plan.undone_withdrawal.empty()))
     plan.warnings.emplace_back(
         "these files undo a deployment from another copy of the directory. If that copy has revoked a certificate or "
         "removed a login, repeat that here");

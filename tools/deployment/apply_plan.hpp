@@ -7,13 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "server/config/deployed_history.hpp"
 #include "server/config/effective_settings.hpp"
 
 namespace troupe::tools::deployment {
 
 inline const std::string node_conf_file = "node.conf";
 inline const std::string certificate_file = "node.pem";
-inline const std::string history_file = ".history";
+inline const std::string history_file = history_file_name;
 inline const std::string state_folder = ".deployment/";  ///< see tools/commands/setup/deployment_state.hpp
 
 /// The command that brings a copy of the directory up to date, in quotes.
@@ -63,6 +64,8 @@ struct machine_state {
   std::set<std::string> pending_keys{};    ///< installed earlier, but the node has not restarted since
   std::optional<node_settings> running{};  ///< nothing: no node runs
   std::optional<data_dir_change> data_dir{};
+  std::string stored_withdrawal{};  ///< as the running node reports it, unless it was undone here earlier
+  std::string ended_withdrawal{};   ///< doors::deployed_history::ended
 };
 
 struct apply_consent {
@@ -76,6 +79,7 @@ struct apply_plan {
   std::vector<std::string> warnings{};
   std::set<std::string> restart_keys{};  ///< the settings that the running node gets only by a restart
   bool has_outdated_node = false;        ///< the node runs with other values than the new files have
+  std::string undone_withdrawal{};       ///< doors::deployed_history::undone; empty: it stays as it is
 };
 
 apply_plan plan_apply(const machine_state&, const file_set& wanted, const apply_consent&);

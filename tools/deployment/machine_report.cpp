@@ -11,7 +11,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(machine_report, differences, err
                                                 restart_keys, has_work, is_new, is_running, certificate, has_quorum,
                                                 is_in_sync, is_leader, stop_obstacle, voters_in_sync, members,
                                                 locked_out_clients, has_transition, lacks_backup_key, manual_steps,
-                                                release)
+                                                release, withdraws, can_finish)
 
 std::string mixed_releases(const std::map<std::string, std::string>& releases) {
   std::map<std::string, std::string> hosts;

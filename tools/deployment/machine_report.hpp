@@ -24,6 +24,10 @@ struct machine_report {
   /// The connections whose certificate is of a CA that the new files drop, by identity.
   std::map<std::string, std::uint64_t> locked_out_clients{};
 
+  // See withdrawal_plan.hpp.
+  bool withdraws = false;   ///< these files do, or an earlier step that no `troupe apply --finish` has followed
+  bool can_finish = false;  ///< The machine's release has that option.
+
   // See transition.hpp.
   bool has_transition = false;  ///< --transition would install other files
   bool lacks_backup_key = false;

@@ -1,11 +1,5 @@
 #include "tools/deployment/step_verdict.hpp"
 
-#include <algorithm>
-#include <filesystem>
-
-#include "server/config/configuration_value.hpp"
-#include "server/config/service_paths.hpp"
-
 namespace troupe::tools::deployment {
 
 namespace {
@@ -19,11 +13,6 @@ step_verdict failed_step(const judged_step& step, const std::string& problem) {
   return {step_outcome::go_back, problem};
 }
 
-std::string setting_in(const file_set& files, const std::string& key) {
-  const auto found = files.settings.find(key);
-  return found == files.settings.end() ? "" : found->second.value;
-}
-
 }  // namespace
 
 step_verdict judge_step(const judged_step& step, const node_observation& now, std::int64_t stable_ms, bool is_late) {
@@ -34,28 +23,6 @@ step_verdict judge_step(const judged_step& step, const node_observation& now, st
   const bool is_new_refusal = !now.write_refusal.empty() && step.before.is_in_sync && step.before.write_refusal.empty();
   if (is_new_refusal) return failed_step(step, "refuses writes: " + now.write_refusal);
   return {step_outcome::accept};
-}
-
-std::string access_withdrawal(const file_set& installed, const file_set& wanted) {
-  if (!std::ranges::includes(wanted.cas, installed.cas)) return "the trusted CAs";
-  if (setting_in(installed, "tls-crl") != setting_in(wanted, "tls-crl")) return "the revocation list";
-  for (const std::string key :
-       {"super-digest", "x509-super-user", "sasl-super-user", "sasl-super-users", "sasl-users", "sasl-section",
-        "jaas-properties", "kerberos-keytab", "tls-ca", "peer-tls-ca", "peer-secret-alternative"}) {
-    const auto before = setting_in(installed, key);
-    if (!before.empty() && before != "[]" && before != setting_in(wanted, key)) return "the key " + key;
-  }
-  for (const auto& [name, checksum] : wanted.files) {
-    const auto former = installed.files.find(name);
-    if (former == installed.files.end() || former->second == checksum) continue;
-    const auto path = troupe::quoted((std::filesystem::path(service_paths::configuration_dir) / name).string());
-    if (path == setting_in(installed, "tls-crl")) return "the revocation list";
-    // A JAAS file may name a keytab too.
-    if (path == setting_in(installed, "sasl-users") || path == setting_in(installed, "kerberos-keytab") ||
-        name.ends_with(".keytab"))
-      return "the logins in " + name;
-  }
-  return {};
 }
 
 std::vector<std::string> new_findings(const node_observation& before, const node_observation& now) {

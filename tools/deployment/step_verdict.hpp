@@ -6,8 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "tools/deployment/apply_plan.hpp"
-
 namespace troupe::tools::deployment {
 
 /// The node of this machine at one time.
@@ -22,7 +20,7 @@ struct node_observation {
 struct judged_step {
   node_observation before{};
   bool has_former_files = false;  ///< the step has replaced files
-  std::string withdrawal{};       ///< see access_withdrawal
+  std::string withdrawal{};       ///< see withdrawal_plan.hpp
   std::int64_t settle_ms = 0;     ///< a node that has just started measures its memory and its disk within this time
 };
 
@@ -36,9 +34,6 @@ struct step_verdict {
 
 /// `stable_ms`: for how long the node has been in sync, and has either accepted or refused writes. `is_late`: the timeout has passed.
 step_verdict judge_step(const judged_step&, const node_observation& now, std::int64_t stable_ms, bool is_late);
-
-/// What in the new files may lock somebody out, such as "the revocation list". Going back would let them in again. Empty if nothing does.
-std::string access_withdrawal(const file_set& installed, const file_set& wanted);
 
 std::vector<std::string> new_findings(const node_observation& before, const node_observation& now);
 

@@ -187,8 +187,10 @@ TEST_CASE("keys that contradict each other are refused") {
   CHECK(contains(complaint("min-session-timeout = 50s"), "must not exceed"));
   CHECK(contains(complaint("ping-interval = 4s"), "less than half of 'sync-timeout'"));
   CHECK(contains(complaint("peer-timeout = 1s"), "less than half of 'peer-timeout'"));
-  CHECK(contains(complaint("client-port = 5\nactor-port = 5"),
-                 "actor clients and ZooKeeper clients cannot share the address"));
+  CHECK(contains(complaint("client-port = 5\nactor-port = 5"), "clients and actor clients cannot share the address"));
+  CHECK(contains(complaint("http-port = 5\nactor-port = 5\nactor-address = \"0.0.0.0\""), "give 'http-port' another"));
+  CHECK(contains(complaint("metrics-port = 5\nmembers = [{id = 1, address = \"localhost:5\"}]"),
+                 "metrics and peers cannot share"));
   CHECK(contains(complaint("actor-port = 5\nactor-address = \"a\"\n"
                            "members = [{id = 1, address = \"a:5\"}, {id = 2, address = \"b:1\"}]"),
                  "actor clients and peers cannot share the address a:5"));

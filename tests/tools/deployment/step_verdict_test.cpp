@@ -50,27 +50,6 @@ TEST_CASE_FIXTURE(restarted_node, "some failed steps are never undone") {
   CHECK_FALSE(judge_step(step, now, 0, false).why_files_stay.empty());
 }
 
-TEST_CASE("new files withdraw access if they change a revocation list or a login, or drop a CA") {
-  const file_set installed{.files = {{"node.conf", "1"}, {"node.pem", "1"}, {"ca.crl", "1"}, {"jaas.conf", "1"}},
-                           .settings = {{"tls-crl", {"\"/etc/troupe/ca.crl\""}},
-                                        {"sasl-users", {"\"/etc/troupe/jaas.conf\""}},
-                                        {"sasl-super-users", {"[]"}},
-                                        {"x509-super-user", {"\"CN=admin\""}}},
-                           .cas = {"CN=first"}};
-  auto wanted = installed;
-  wanted.files["node.conf"] = wanted.files["node.pem"] = "2";
-  wanted.settings["memory"].value = "64MiB";
-  wanted.settings["sasl-super-users"].value = "[\"ann\"]";
-  wanted.cas.insert("CN=second");
-  CHECK(access_withdrawal(installed, wanted).empty());
-  SUBCASE("a revocation") { wanted.files["ca.crl"] = "2"; }
-  SUBCASE("another list") { wanted.settings["tls-crl"].value = "\"/etc/troupe/other.crl\""; }
-  SUBCASE("the users") { wanted.files["jaas.conf"] = "2"; }
-  SUBCASE("a superuser") { wanted.settings.erase("x509-super-user"); }
-  SUBCASE("the end of a rotation") { wanted.cas.erase("CN=first"); }
-  CHECK_FALSE(access_withdrawal(installed, wanted).empty());
-}
-
 TEST_CASE("a finding is not new because its numbers have changed") {
   CHECK(new_findings({.findings = {{"memory-low 1", "76%"}}},
                      {.findings = {{"memory-low 1", "77%"}, {"memory-low 2", "80%"}}}) ==

@@ -106,7 +106,7 @@ void require_same_demands(const way_back_options& o) {
   throw usage_error(
       "this node demands " + joined(*o.dropped_demands, " and ") +
       " of its clients, but ZooKeeper's zoo.cfg and known system properties do not. Put the same demand into "
-      "zoo.cfg, or name ZooKeeper's properties with -D. To return to a more open ZooKeeper, add "
+      "zoo.cfg or its files, or name ZooKeeper's properties with -D. To return to a more open ZooKeeper, add "
       "--accept-open-access");
 }
 

@@ -27,6 +27,7 @@
 #include "tools/commands/data/zookeeper_directories.hpp"
 #include "tools/migration/machine/records.hpp"
 #include "tools/migration/machine/systemd.hpp"
+#include "tools/migration/machine/withdrawn_access.hpp"
 #include "tools/migration/plan/demanded_access.hpp"
 #include "tools/migration/status_text.hpp"
 #include "tools/migration/system_environment.hpp"
@@ -272,7 +273,9 @@ void compare_with_zookeeper(const node_config& node, const std::filesystem::path
   node_actor_config caf;
   const auto zookeeper = load_zoo_cfg(zoo_cfg, caf, {"data-dir=unused"}, definitions).loaded;
   // ZooKeeper may accept a file that a node does not. The plan then names the node's demands.
-  if (zookeeper.errors.empty()) options.dropped_demands = migration::dropped_demands(node, zookeeper.config);
+  if (!zookeeper.errors.empty()) return;
+  auto& dropped = options.dropped_demands.emplace(migration::dropped_demands(node, zookeeper.config));
+  for (auto& text : migration::withdrawn_access(node, zookeeper.config)) dropped.push_back(std::move(text));
 }
 
 /// The node.conf that `troupe migrate in` writes says nothing about ZooKeeper, so its zoo.cfg or the record must.

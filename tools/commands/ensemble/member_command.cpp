@@ -11,6 +11,7 @@
 #include <set>
 #include <thread>
 
+#include "base/printable.hpp"
 #include "base/text.hpp"
 #include "client/zkclient/requests.hpp"
 #include "cluster/commit/connection.hpp"
@@ -19,6 +20,7 @@
 #include "cluster/members/member_sync.hpp"
 #include "cluster/members/members_file.hpp"
 #include "cluster/members/members_record.hpp"
+#include "cluster/status/access_rules.hpp"
 #include "cluster/status/wording.hpp"
 #include "persistence/directory/pause.hpp"
 #include "persistence/directory/small_files.hpp"
@@ -113,6 +115,16 @@ auto call_when_settled(client& to, const member_options& o, const Request& reque
 
 using member_list = std::vector<zab::member>;
 
+/// A refusal by the leader is only an error code, so its reason is made again from the status. Empty if no newcomer is the reason.
+std::string refusal_of_newcomers(const ensemble_options& where, const member_list& next) try {
+  const auto view = survey_ensemble(where).now.view;
+  for (const auto& [id, reason] : status::refused_newcomers(view, view.leader()))
+    if (std::ranges::contains(next, id, &zab::member::id)) return printable(reason);
+  return {};
+} catch (const std::runtime_error&) {
+  return {};
+}
+
 /// Sends the whole list as `edit` leaves it: nothing else changes an ensemble that has groups. `awaited`: asks until the node is in step.
 int change_members(const member_options& o, bool awaited, const std::function<void(member_list&)>& edit) {
   auto to = open_session(o.where.connection());
@@ -132,6 +144,8 @@ int change_members(const member_options& o, bool awaited, const std::function<vo
       return std::cout.flush() ? 0 : 1;
     }
     const bool may_come = done.error == zk::err::new_config_no_quorum && awaited;
+    const auto too_open = done.error == zk::err::bad_arguments ? refusal_of_newcomers(o.where, next) : "";
+    if (!too_open.empty()) throw std::runtime_error("nothing was changed: " + too_open);
     if (!may_come) throw std::runtime_error("nothing was changed: " + why_refused(done.error));
     if (steady::now() > deadline)
       throw std::runtime_error(

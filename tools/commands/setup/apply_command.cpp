@@ -31,6 +31,8 @@
 #include "tools/commands/setup/machine_service.hpp"
 #include "tools/commands/setup/step_watch.hpp"
 #include "tools/commands/setup/transition_files.hpp"
+#include "tools/commands/setup/withdrawal_step.hpp"
+#include "tools/deployment/withdrawal_plan.hpp"
 
 namespace troupe::tools::setup {
 
@@ -47,6 +49,7 @@ struct apply_options {
   bool skips_peers = false;
   bool is_only_certificate = false;
   bool is_transition = false;
+  bool finishes = false;
   std::string restart = "never";
   bool is_forced = false;
   bool waits = false;
@@ -64,6 +67,7 @@ class apply_run {
  public:
   apply_run(const apply_options& options, const std::filesystem::path& source, gid_t group)
       : options_(options),
+        group_(group),
         names_(names_to_install(source)),
         staged_(source, names_),
         wanted_(read_file_set(staged_.path(), names_)),
@@ -81,6 +85,7 @@ class apply_run {
                .is_running = machine_.is_running,
                .release = TROUPE_VERSION};
     add_wrong_modes();
+    add_withdrawal();
     // The operator must learn that a new data directory is unusable before the data is moved there.
     if (report_.errors.empty() || machine_.data_dir) check_new_files();
   }
@@ -127,12 +132,34 @@ class apply_run {
     invocation_ = service_invocation();
     machine_.is_running = !invocation_.empty();
     read_running_node(installed.errors.empty() ? installed.config.data_dir : "");
+    read_withdrawals();
     const auto record = read_record(service_folder);
     if (!record) return;
+    narrowed_after_ = record->narrowed_after;
     machine_.record = record->files;
     if (record->invocation != invocation_) return;
     machine_.pending_keys = record->restart_keys;
     needs_reload_ = record->needs_reload;
+  }
+
+  void read_withdrawals() {
+    const auto own = read_deployed_history(service_folder);
+    machine_.ended_withdrawal = own.ended;
+    const auto report = machine_.is_running ? report_of_service() : std::nullopt;
+    if (report && report->access && report->access->withdrawal.entry != own.undone)
+      machine_.stored_withdrawal = report->access->withdrawal.entry;
+  }
+
+  /// An undone withdrawal counts as a new one, which then takes its place in the ensemble.
+  void add_withdrawal() {
+    const bool undoes = !plan_.undone_withdrawal.empty();
+    const auto& history = machine_.installed.history;
+    if (!history.empty() && !deployment::access_withdrawal(machine_.installed, wanted_).empty())
+      narrowed_after_ = history.back();
+    if (undoes) narrowed_after_ = plan_.undone_withdrawal;
+    report_.has_work = report_.has_work || undoes;
+    report_.withdraws = !narrowed_after_.empty();
+    report_.can_finish = true;
   }
 
   /// `data_dir`: as the installed file names it; empty if that has errors.
@@ -244,12 +271,14 @@ class apply_run {
     std::signal(SIGHUP, SIG_IGN);
     // The former files are repaired too, because they may come back.
     for (const auto& name : files_with_known_mode()) modes_.set(service_folder, name);
-    deployment_record record{machine_.record.value_or(machine_.installed.files), invocation_, plan_.restart_keys, true};
+    deployment_record record{machine_.record.value_or(machine_.installed.files), invocation_, plan_.restart_keys, true,
+                             narrowed_after_};
     for (const auto& [name, checksum] : wanted_.files) record.files[name] = checksum;
     if (step.has_former_files) {
       former_ = staged_.install(plan_.changed_files, record);
       std::cout << "The former files are in " << former_.string() << "." << std::endl;
     }
+    if (!plan_.undone_withdrawal.empty()) record_undone_withdrawal(plan_.undone_withdrawal, group_);
     control_service("enable");
     const bool is_start = !machine_.is_running || restarts();
     auto watch = is_start ? step_watch::restart(id_, options_.timeout_s) : step_watch::reload(id_, options_.timeout_s);
@@ -305,6 +334,7 @@ class apply_run {
   }
 
   const apply_options& options_;
+  gid_t group_;                     ///< of the node's user
   std::vector<std::string> names_;  ///< of the files to install
   staged_folder staged_;
   deployment::file_set wanted_;
@@ -313,15 +343,18 @@ class apply_run {
   std::vector<std::string> flags_;  ///< the --set flags of the running node
   std::filesystem::path former_;    ///< the copy of the files that this run has replaced
   std::string invocation_;
-  bool needs_reload_ = false;  ///< An earlier run was interrupted after it had installed its files.
-  int id_ = 0;                 ///< of the node; 0 until the new files have passed the check
+  std::string narrowed_after_;  ///< as in deployment_record, once these files are installed
+  bool needs_reload_ = false;   ///< An earlier run was interrupted after it had installed its files.
+  int id_ = 0;                  ///< of the node; 0 until the new files have passed the check
   deployment::apply_plan plan_;
   deployment::machine_report report_;
 };
 
 int apply_command(const apply_options& options) {
   const bool is_archive = options.source == "-";
-  if (!is_archive && !std::filesystem::is_directory(options.source))
+  if (!options.finishes && options.source.empty())
+    throw usage_error("apply: --from is required; give nodes/HOST of `troupe init`");
+  if (!options.finishes && !is_archive && !std::filesystem::is_directory(options.source))
     throw usage_error("--from=" + options.source.string() + " is not a folder; give nodes/HOST of `troupe init`");
   if (::geteuid() != 0) throw usage_error("apply: only root can install a node's files; run the command with sudo");
   const auto user = actors::find_user("troupe");
@@ -332,6 +365,7 @@ int apply_command(const apply_options& options) {
   std::signal(SIGPIPE, SIG_IGN);
   ensure_directory(apply_run_folder, private_directory_mode);
   const directory_lock lock(apply_run_folder);
+  if (options.finishes) return finish_deployment(user->group, options.timeout_s);
   const scratch_folder unpacked(apply_run_folder / "files");
   if (is_archive) output_of_program({"tar", "-xpmf", "-", "-C", unpacked.path().string()}, std::nullopt);
   const auto source = is_archive ? unpacked.path() : options.source;
@@ -352,9 +386,9 @@ run_command add_apply(CLI::App& app) {
       "apply",
       "Checks one node's files of `troupe init`, installs them on this machine, and starts or reloads the node.\n"
       "`troupe deploy` runs it on each machine, and so can a tool such as Ansible. It needs root.");
-  command->add_option("--from", options->source, "the folder nodes/HOST, or - for a tar archive of it on stdin")
-      ->type_name("DIR")
-      ->required();
+  auto* from =
+      command->add_option("--from", options->source, "the folder nodes/HOST, or - for a tar archive of it on stdin")
+          ->type_name("DIR");
   auto* dry_run = command->add_flag("--dry-run", options->is_dry_run, "only checks, and prints what would change");
   command->add_flag("--json", options->prints_json, "with --dry-run: prints one line of JSON")->needs(dry_run);
   command->add_flag("--overwrite", options->consent.overwrites,
@@ -372,6 +406,12 @@ run_command add_apply(CLI::App& app) {
   command->add_flag("--force-restart", options->is_forced, "with --restart: also if the node is not safe to stop");
   command->add_flag("--wait", options->waits,
                     "waits until the node is in sync; if the step has harmed it, puts the former files back");
+  command
+      ->add_flag("--finish", options->finishes,
+                 "once all machines have their files: if those withdraw access, stores that in the\n"
+                 "ensemble, so that a machine that has missed them serves no clients")
+      ->excludes(from)
+      ->excludes(dry_run);
   command->add_option("--timeout", options->timeout_s, "limit of each wait (default: 300)")
       ->type_name("SECONDS")
       ->check(CLI::PositiveNumber.description(""));

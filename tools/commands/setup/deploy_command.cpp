@@ -1,6 +1,9 @@
 /// `troupe deploy`: runs `troupe apply` through ssh, first as a check on all machines, and then on one machine at a time.
 
+#include <sys/wait.h>
+
 #include <CLI/CLI.hpp>
+#include <format>
 #include <iostream>
 #include <memory>
 
@@ -18,6 +21,7 @@
 #include "tools/commands/setup/remote_machine.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/deployment/deploy_plan.hpp"
+#include "tools/deployment/withdrawal_plan.hpp"
 
 namespace troupe::tools::setup {
 
@@ -70,18 +74,12 @@ class deploy_run {
       request_.is_transition = true;
       plan = check_machines();
     }
-    const bool has_list = std::filesystem::exists(options_.directory / revocation_file);
-    for (const auto& host : options_.skipped)
-      std::cout << printable(host) << ": skipped"
-                << (has_list
-                        ? ", so it does not learn of new revocations. If its own certificate is revoked, the other "
-                          "nodes lock it out\n"
-                        : "\n");
+    for (const auto& host : options_.skipped) std::cout << printable(host) << ": skipped\n";
     if (!plan.errors.empty()) {
       std::cout << std::flush;
       throw usage_error(joined(plan.errors, "\n") + "\nnothing was changed");
     }
-    if (plan.steps.empty() && !ends_bootstrap_ && !request_.is_transition) {
+    if (plan.steps.empty() && !ends_bootstrap_ && !request_.is_transition && !withdraws_) {
       if (!options_.consent.is_dry_run) write_update(options_.directory, update_);
       std::cout << "Nothing to do: the nodes have these files, and are in sync.\n";
       return 0;
@@ -91,6 +89,9 @@ class deploy_run {
     for (const auto& step : plan.steps) std::cout << "  " << step_text(step) << "\n";
     if (request_.is_transition)
       std::cout << "Round 2 of 2:\n  all machines: install the final files, and restart or reload\n";
+    if (withdraws_)
+      std::cout << "  all machines: record that access may be withdrawn, so that a machine without these files serves "
+                   "no clients\n";
     if (ends_bootstrap_)
       std::cout << "  all machines: turn auto-bootstrap off once the ensemble serves, unless " << settings_file
                 << " sets it\n";
@@ -102,6 +103,7 @@ class deploy_run {
     write_update(options_.directory, update_);
     for (const auto& step : plan.steps) take_step(step);
     if (request_.is_transition) take_second_round(options_.allows_downtime || !plan.risks.empty());
+    finish_withdrawal();
     // Only an ensemble that serves can tell which machines are not its members yet.
     const bool was_new = std::ranges::all_of(machines_, [](const auto& one) { return one.report.is_new; });
     if (!plan.knows_members && !was_new) require_all_members();
@@ -125,6 +127,35 @@ class deploy_run {
     const auto& obstacles = plan.errors.empty() && !accepts_risks ? plan.risks : plan.errors;
     if (!obstacles.empty()) throw std::runtime_error(joined(obstacles, "\n") + "\n" + outcome);
     for (const auto& step : plan.steps) take_step(step);
+  }
+
+  /// This comes after all other steps, because the nodes that lack these files then refuse their clients. Each machine keeps the
+  /// withdrawal, so that any of them can store it again after a restore.
+  void finish_withdrawal() const {
+    // An earlier release neither reports a withdrawal nor stores one.
+    bool is_stored = std::ranges::all_of(machines_, [](const auto& one) { return one.report.can_finish; });
+    const auto line = std::format("sudo troupe apply --finish --timeout={}", options_.timeout_s);
+    for (const auto& one : machines_) {
+      if (!withdraws_ || !one.report.can_finish) continue;
+      const auto result = run_on(one.host, line, limits(waits_of_step));
+      if (result.status == 0) continue;
+      is_stored = false;
+      if (WIFEXITED(result.status) && WEXITSTATUS(result.status) == deployment::exit_of_unstored_withdrawal) continue;
+      throw std::runtime_error(std::format(
+          "stopped at {} ({}). The machines have their files, but a machine without them may still admit the clients "
+          "that they lock out. Correct the cause, and run this command again",
+          one.host, exit_status_text(result.status)));
+    }
+    if (options_.skipped.empty()) return;
+    const auto skipped = printable(joined(options_.skipped, ", "));
+    if (!is_stored)
+      std::cout << std::format(
+          "Warning: the ensemble is below feature level {}, so these machines still admit any client that the new "
+          "files lock out: {}. Keep their nodes stopped until you have deployed to them.\n",
+          doors::withdrawal_level, skipped);
+    else if (withdraws_)
+      std::cout << std::format(
+          "A skipped machine that lacks this withdrawal serves no clients until you deploy to it: {}.\n", skipped);
   }
 
   /// The earlier steps have waited until the nodes are in sync, so the ensemble serves. The key needs no restart.
@@ -176,6 +207,7 @@ class deploy_run {
                                  limits(waits_of_check), archives_[index]);
       if (const auto report = deployment::parse_report(result.output)) {
         one.report = *report;
+        withdraws_ = withdraws_ || report->withdraws;
         for (auto& error : one.report.errors) name_directory(error);
         one.is_installed_certificate_revoked = is_on_list(report->certificate);
         continue;
@@ -266,7 +298,8 @@ class deploy_run {
   const deploy_options& options_;
   deployment::deploy_request request_ = options_.request;  ///< of the present round
   directory_update update_;
-  bool ends_bootstrap_;  ///< no deployment has seen the ensemble serve yet
+  bool ends_bootstrap_;     ///< no deployment has seen the ensemble serve yet
+  bool withdraws_ = false;  ///< in either round
   std::vector<deployment::checked_machine> machines_;
   std::vector<std::string> archives_;  ///< packed early, so that each machine installs the files that it has checked
 };

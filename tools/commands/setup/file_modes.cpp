@@ -20,8 +20,8 @@ file_modes::file_modes(gid_t group, const setting_map& settings)
       })) {}
 
 mode_t file_modes::mode_for(const std::string& name, mode_t present) const {
-  // The hidden files are the records of the deployment, which the node does not read.
-  if (name == deployment::history_file || name.starts_with(".deployment/")) return secret_mode;
+  // The node does not read these records of the deployment.
+  if (name.starts_with(deployment::state_folder)) return secret_mode;
   if (name == "ca.pem" || name == revocation_file || (name == deployment::node_conf_file && is_node_conf_public_))
     return public_mode;
   return (present & S_IXUSR) != 0 ? 0750 : 0640;
@@ -29,7 +29,7 @@ mode_t file_modes::mode_for(const std::string& name, mode_t present) const {
 
 void file_modes::set(const std::filesystem::path& folder, const std::string& name) const {
   const auto file = folder / name;
-  struct stat found {};
+  struct stat found{};
   if (::lstat(file.c_str(), &found) != 0 || !S_ISREG(found.st_mode)) return;
   if (::chown(file.c_str(), 0, group_) != 0 || ::chmod(file.c_str(), mode_for(name, found.st_mode)) != 0)
     persistence::fail_file(file, "set the owner and the mode", errno);
@@ -39,7 +39,7 @@ std::vector<std::string> file_modes::differences(const std::filesystem::path& fo
                                                  const std::vector<std::string>& names) const {
   std::vector<std::string> lines;
   for (const auto& name : names) {
-    struct stat found {};
+    struct stat found{};
     if (::lstat((folder / name).c_str(), &found) != 0 || !S_ISREG(found.st_mode)) continue;
     const mode_t present = found.st_mode & 07777;
     const auto wanted = mode_for(name, present);

@@ -25,7 +25,8 @@
 
 namespace troupe::tools::setup {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(deployment_record, files, invocation, restart_keys, needs_reload)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(deployment_record, files, invocation, restart_keys, needs_reload,
+                                                narrowed_after)
 
 namespace {
 
@@ -80,7 +81,7 @@ std::vector<std::string> file_names_in(const std::filesystem::path& folder) {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
     const auto name = entry.path().lexically_relative(folder).string();
     if (entry.is_symlink() || entry.is_regular_file()) {
-      if (name != record_file) names.push_back(name);
+      if (name != record_file && name != withdrawal_file_name) names.push_back(name);
     } else if (!entry.is_directory()) {
       throw usage_error("'" + name + "' in the node's folder is not a file, a symbolic link or a folder; remove it");
     }

@@ -18,6 +18,7 @@ struct deployment_record {
   std::string invocation{};              ///< systemd's id of the run of the service to which the next two fields apply
   std::set<std::string> restart_keys{};  ///< the settings that this run does not have yet
   bool needs_reload = false;
+  std::string narrowed_after{};  ///< see deployment::ended_withdrawal; `troupe apply --finish` clears it
 };
 
 std::optional<deployment_record> read_record(const std::filesystem::path& folder);

@@ -3,10 +3,12 @@
 #include <chrono>
 #include <thread>
 
+#include "base/base64.hpp"
 #include "base/clock.hpp"
 #include "base/programs.hpp"
 #include "base/secret_file.hpp"
 #include "base/text.hpp"
+#include "cluster/status/codec.hpp"
 #include "cluster/status/findings.hpp"
 #include "cluster/status/wording.hpp"
 #include "server/config/service_paths.hpp"
@@ -26,6 +28,8 @@ status::ensemble_status status_of_service() {
 std::string service_property(const std::string& name) {
   return secret_text(output_of_program({"systemctl", "show", "--value", "--property=" + name, "troupe"}));
 }
+
+pid_t service_process() { return parse_integer<pid_t>(service_property("MainPID")).value_or(0); }
 
 /// Empty if the node has room for writes.
 std::string write_refusal_of(const health::node_health& health) {
@@ -50,7 +54,15 @@ void control_service(const std::string& verb) {
 }
 
 std::optional<actors::running_settings> settings_of_service() {
-  return actors::read_running_settings(parse_integer<pid_t>(service_property("MainPID")).value_or(0));
+  return actors::read_running_settings(service_process());
+}
+
+std::optional<status::node_report> report_of_service() {
+  const auto bytes = from_base64(actors::read_local_status(service_process()).value_or(""));
+  if (!bytes || bytes->empty()) return std::nullopt;
+  const auto view = status::decode_status(shared_bytes::copy_of(*bytes)).view;
+  const auto* own = view.report_of(view.self);
+  return own != nullptr ? std::optional(*own) : std::nullopt;
 }
 
 deployment::node_observation observe_node(int id) try {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/clock.hpp"
+#include "cluster/status/node_report.hpp"
 #include "server/node/running_settings.hpp"
 #include "tools/deployment/machine_report.hpp"
 #include "tools/deployment/step_verdict.hpp"
@@ -21,6 +22,9 @@ void control_service(const std::string& verb);
 
 /// Nothing if no node runs.
 std::optional<actors::running_settings> settings_of_service();
+
+/// What the node last reported about itself. It needs no port. Nothing if no node runs.
+std::optional<status::node_report> report_of_service();
 
 deployment::node_observation observe_node(int id);
 

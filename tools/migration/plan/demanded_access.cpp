@@ -1,28 +1,18 @@
 #include "tools/migration/plan/demanded_access.hpp"
 
-#include <algorithm>
-
-#include "base/text.hpp"
+#include "server/config/door_table.hpp"
 
 namespace troupe::migration {
 
 std::vector<std::string> dropped_demands(const node_config& former, const node_config& next) {
-  const auto& schemes = former.enforced_schemes;
-  const auto was_accepted = [&](const std::string& scheme) { return std::ranges::count(schemes, scheme) != 0; };
-  // A login by any one of the enforced schemes is enough, so a further scheme admits further clients.
-  const bool keeps_login =
-      (!next.enforced_schemes.empty() && std::ranges::all_of(next.enforced_schemes, was_accepted)) ||
-      (next.demands_certificates() && was_accepted("x509"));
-  const bool keeps_certificate =
-      next.demands_certificates() || next.enforced_schemes == std::vector<std::string>{"x509"};
-  std::vector<std::string> dropped;
-  if (!schemes.empty() && !keeps_login) dropped.push_back("a login by " + joined(schemes, " or "));
-  if (former.demands_certificates() && !keeps_certificate) dropped.emplace_back("a client certificate");
-  if (!former.skips_acls && next.skips_acls) dropped.emplace_back("the permissions of the ACLs");
-  return dropped;
+  return doors::dropped_demands(demands_of(former), demands_of(next));
 }
 
-std::vector<std::string> demanded_logins(const node_config& config) { return dropped_demands(config, node_config()); }
+std::vector<std::string> demanded_logins(const node_config& config) {
+  auto demanded = doors::dropped_demands(demands_of(config), {});
+  if (!config.tls.revocation_lists.empty()) demanded.emplace_back(unrevoked_certificate);
+  return demanded;
+}
 
 bool has_open_peers(const node_config& config) {
   const bool demands_secret = !config.link_secret.empty() && config.link_secret_required;

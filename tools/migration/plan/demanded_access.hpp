@@ -8,6 +8,8 @@
 
 namespace troupe::migration {
 
+inline constexpr auto unrevoked_certificate = "a certificate that tls-crl does not revoke";
+
 /// What `former` demands of its clients and `next` does not, such as "a login by sasl".
 std::vector<std::string> dropped_demands(const node_config& former, const node_config& next);
 /// The logins and certificates that it demands of its clients, in the same words.
