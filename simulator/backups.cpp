@@ -9,6 +9,7 @@
 #include "persistence/backup/operations/local_directories.hpp"
 #include "persistence/backup/operations/manual_backup.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/worker/after_stop.hpp"
 #include "simulator/backup_process.hpp"
 
 namespace troupe::sim {
@@ -88,11 +89,13 @@ struct backups::agent {
   agent(node& n, std::uint64_t incarnation, const backup::saved_record& saved)
       : host(n),
         boot(n.boot),
+        started_ms(n.env->wall_ms()),
         settings(fast_coordinator_settings(n.id, incarnation)),
         coordinator(settings, saved, clocks_of(n)) {}
 
   node& host;
   std::uint64_t boot;
+  std::int64_t started_ms;
   backup::coordinator_settings settings;
   backup::coordinator coordinator;
 
@@ -332,9 +335,8 @@ void backups::archive_last_transactions(node_id id, zxid_t applied) {
   const auto found = agents_.find(id);
   if (over_ || n.damaged || found == agents_.end() || found->second->boot != n.boot) return;
   found->second->process.reset();
-  backup::work_order order{.known = found->second->coordinator.order().known, .node_stopped = true};
+  auto order = backup::order_after_stop(found->second->coordinator.order().known, applied, found->second->started_ms);
   if (order.known.repository_id == 0 || applied <= order.known.archived) return;
-  order.known.consecutive_failures = 0;
   auto now_ms = wall_start_ms + world_.now_ms() + n.wall_offset_ms;
   backup_process process({id, n.on_disk, [&] { return now_ms; }}, repository_, chance_, settings_, order.known);
   order.committed = backup::node_log(process.files()).last_committed(applied);

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "base/hex.hpp"
+#include "persistence/backup/worker/after_stop.hpp"
 
 namespace troupe::actors {
 
@@ -38,11 +39,11 @@ backup::archive_state run_last_process(backup_process& process, const backup::wo
 
 }  // namespace
 
-void archive_last_transactions(const backup_process_settings& settings, const backup_stats& stats, zxid_t applied) {
+void archive_last_transactions(const backup_process_settings& settings, const backup_stats& stats, zxid_t applied,
+                               std::int64_t started_ms) {
   const auto known = stats.get().archive;
   if (known.repository_id == 0 || applied <= known.archived) return;
-  backup::work_order order{.committed = applied, .known = known, .node_stopped = true};
-  order.known.consecutive_failures = 0;
+  const auto order = backup::order_after_stop(known, applied, started_ms);
   std::optional<backup_process> process;  // The warning must not wait for the end of a process that hangs.
   try {
     const auto timeout = last_archiving_timeout - std::chrono::milliseconds(stats.exit_wait_ms);

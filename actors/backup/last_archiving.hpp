@@ -8,6 +8,8 @@
 namespace troupe::actors {
 
 /// Runs a backup process that archives the log up to `applied`, and waits for it for a few seconds. The node's actors must have ended.
-void archive_last_transactions(const backup_process_settings&, const backup_stats&, zxid_t applied);
+/// `started_ms`: when the node started, since 1970.
+void archive_last_transactions(const backup_process_settings&, const backup_stats&, zxid_t applied,
+                               std::int64_t started_ms);
 
 }  // namespace troupe::actors

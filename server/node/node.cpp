@@ -239,7 +239,8 @@ class node_process {
     if (code_ == starts_again && was_signalled_) code_ = 0;
     if (const auto& order = gate_.accepted(); order && code_ == starts_again) store_order(config_.data_dir, *order);
     if (code_ == 0 && all_.backup)
-      archive_last_transactions(backup_settings_of(config_).process, stats_.backups, stats_.zxid);
+      archive_last_transactions(backup_settings_of(config_).process, stats_.backups, stats_.zxid,
+                                stats_.started_wall_ms);
     for (int i = 0; *stragglers_ > 0 && i < stragglers_end_ms; i += 10)
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     if (executor_->stuck() != 0 || *stragglers_ > 0) {

@@ -86,6 +86,8 @@ class memory_repository::connection final : public backup::target {
     return names;
   }
 
+  void wait_for_listing() const override {}
+
   void remove(const std::string& name) override {
     before_request_();
     repository_.require_own_name(name);

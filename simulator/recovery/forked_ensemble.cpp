@@ -101,7 +101,7 @@ void forked_ensemble::archive_with_faulty_operation() {
                 "the backups do not resume after a faulty operation: " + process_->worker().state().problem);
 }
 
-/// Whenever the worker has just looked at the repository and reports healthy backups, another machine with the same commands must
+/// Whenever the worker has just listed the repository and reports healthy backups, another machine with the same commands must
 /// restore everything up to the recovery point.
 void forked_ensemble::work_and_judge_health() {
   now_ms_ += fork_round_ms;
@@ -110,7 +110,7 @@ void forked_ensemble::work_and_judge_health() {
   const auto before = worker.state();
   process_->complete(backup::lane::archive);
   const auto state = worker.state();
-  if (is_healthy(state) && (state.archived != before.archived || state.checked_ms != before.checked_ms)) try {
+  if (is_healthy(state) && state.checked_ms != before.checked_ms) try {
       auto elsewhere = repository_.open([] {});
       const auto all = elsewhere.list();
       if (all.bases.empty()) throw persistence::storage_error("no base backup is listed");

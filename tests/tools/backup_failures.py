@@ -279,6 +279,19 @@ class GracefulStop(ScheduledBackups):
         self.stop(1, 2, 3)
         self.assert_archived("/last")
 
+    def test_with_commands_that_take_a_second_each(self):
+        delay = f"test ! -e {self.dir}/slow || sleep 1"
+        commands = {"put": f"cp %p {self.repository}/%f", "get": f"cp {self.repository}/%f %p", "list": f"ls {self.repository}",
+                    "remove": f"rm -f {self.repository}/%f"}
+        place = ", ".join(f'{name} = "{delay}; {command}"' for name, command in commands.items())
+        self.start(1, {"backup": f"{{{place}, archive-every = 1h}}"})
+        client = self.client()
+        self.wait_for_restore_test()
+        self.write("", "slow")
+        client.create("/last")
+        self.stop(1)
+        self.assert_archived("/last")
+
     def test_on_another_file_system_leaves_the_copies_of_other_nodes_alone(self):
         self.repository = pathlib.Path(tempfile.mkdtemp(dir="/dev/shm"))
         self.addCleanup(shutil.rmtree, self.repository)

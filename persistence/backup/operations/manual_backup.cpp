@@ -188,7 +188,8 @@ manifest manual_backup::execute(const progress& told) {
   const auto after = list_as_owner(store_, listing_, writer);
   const auto& own = base.described;
   // Once a later backup is listed, pruning takes our file for abandoned.
-  if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name()))
+  if (!after.bases.empty() && after.bases.back().last >= own.last && !store_.has(own.file_name()) &&
+      !store_.can_download(own.file_name()))
     return after.bases.back();
   store_.publish_base(base);
   if (ends_foreign_lease_)

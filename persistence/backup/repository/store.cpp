@@ -53,7 +53,7 @@ class pieces {
         told_(told),
         throttle_(pace) {
     ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_SEQUENTIAL);
-    struct stat st {};
+    struct stat st{};
     if (::fstat(fd_.get(), &st) != 0) persistence::fail_file(name_, "stat", errno);
     size_ = static_cast<std::uint64_t>(st.st_size);
   }
@@ -290,23 +290,36 @@ std::vector<std::string> store::file_names() const {
 std::vector<std::string> store::complete_file_names() const {
   auto names = file_names();
   // A listing that is cut short loses this name first, because the base backups and the log sort before it.
-  if (std::ranges::count(names, repository_id_name) == 0 && std::ranges::any_of(names, is_repository_file))
-    require_not_omitted(repository_id_name);
+  if (std::ranges::any_of(names, is_repository_file)) await_in_listing(repository_id_name, names);
   return names;
 }
 
-void store::require_not_omitted(const std::string& name) const {
-  try {
-    if (get_text(name).empty()) return;  // Some commands leave an empty file in place of a missing one.
-  } catch (const storage_error&) {
-    return;
+std::vector<std::string> store::file_names_with(const std::string& name) const {
+  auto names = complete_file_names();
+  await_in_listing(name, names);
+  return names;
+}
+
+void store::await_in_listing(const std::string& name, std::vector<std::string>& names) const {
+  constexpr int max_waits = 8;
+  if (std::ranges::contains(names, name) || !can_download(name)) return;
+  // Another writer may have added the file since the caller's listing, so the first attempt does not wait.
+  for (int waits = 0; waits <= max_waits; ++waits) {
+    if (waits != 0) target_->wait_for_listing();
+    names = file_names();
+    if (std::ranges::contains(names, name)) return;
   }
-  const auto names = file_names();  // Another writer may have added the file since the caller's listing.
-  if (std::ranges::count(names, name) != 0) return;
+  if (!can_download(name)) return;  // It has been merged or pruned meanwhile.
   throw unreadable_file("the repository's operation `list` does not work: it gives " + std::to_string(names.size()) +
                             " names, but omits " + name +
                             ", so a restore would miss transactions; make it list all files, without a limit",
                         problem_kind::faulty_operation);
+}
+
+bool store::can_download(const std::string& name) const try {
+  return !get_text(name).empty();  // Some commands leave an empty file in place of a missing one.
+} catch (const storage_error&) {
+  return false;
 }
 
 void store::remove_file(const std::string& name) {
@@ -326,8 +339,16 @@ contents store::list() {
   return all;
 }
 
-contents store::list_readable() {
-  auto all = read_manifests(complete_file_names());
+contents store::list_with(const std::string& name) {
+  auto all = read_listing(file_names_with(name));
+  all.require_newest();
+  return all;
+}
+
+contents store::list_readable() { return read_listing(complete_file_names()); }
+
+contents store::read_listing(const std::vector<std::string>& listed) {
+  auto all = read_manifests(listed);
   // A manifest that was pruned after the listing is not unreadable, and the rest of that listing is outdated too.
   while (!all.unreadable.empty()) {
     const auto names = file_names();
@@ -408,7 +429,7 @@ void store::upload_base(prepared_base& base, const contents& all, bool replace) 
     base.claim = claim_for(m);
     put_text(base.claim, m.source + " is uploading a base backup.\n");
     try {
-      m.name = claimed_name(base.claim, list());
+      m.name = claimed_name(base.claim, list_with(base.claim));
       base.file->put(m.file_name());
       read_back(*this, m);  // The callers deal with a file that retention has taken for abandoned.
     } catch (const unreadable_file&) {
@@ -430,8 +451,7 @@ void store::publish_base(const prepared_base& base) {
   put_text(described_by(base.described), to_json(base.described));
   known_.erase(described_by(base.described));
   // Once a later backup is listed, `prune` takes a file without a manifest for abandoned. Both sides check after their own step.
-  const auto names = file_names();
-  if (std::ranges::count(names, described_by(base.described)) == 0) require_not_omitted(described_by(base.described));
+  const auto names = file_names_with(described_by(base.described));
   const auto is_later = [&](const std::string& name) {
     return is_backup_name(name, ".json") && name > described_by(base.described);
   };

@@ -90,6 +90,8 @@ class store {
 
   /// Throws unreadable_file if the newest manifest cannot be read, because that manifest names the repository's owner.
   contents list();
+  /// The same, but waits as `file_names_with` does.
+  contents list_with(const std::string& name);
   /// For callers that deal with contents::unreadable themselves.
   contents list_readable();
   /// The next listing reads every manifest again.
@@ -123,9 +125,13 @@ class store {
   std::vector<std::string> file_names() const;
   /// The same, but throws unreadable_file if the listing is noticeably cut short.
   std::vector<std::string> complete_file_names() const;
-  /// For a file that a listing lacks. Throws unreadable_file if the file exists all the same.
-  void require_not_omitted(const std::string& name) const;
+  /// The same, for a caller that has just uploaded the file `name`. Some stores list a file only seconds after its upload, so this waits
+  /// while the listing omits a file that can be downloaded. Throws unreadable_file if the listing does not catch up.
+  std::vector<std::string> file_names_with(const std::string& name) const;
+  /// By a listing, which may lag.
   bool has(const std::string& name) const;
+  /// False also during an outage.
+  bool can_download(const std::string& name) const;
   void remove_file(const std::string& name);
   void put_text(const std::string& name, const std::string& text);
   std::string get_text(const std::string& name) const;
@@ -155,6 +161,8 @@ class store {
   std::string omit_backups_without_key(contents&) const;
 
  private:
+  void await_in_listing(const std::string& name, std::vector<std::string>& names) const;
+  contents read_listing(const std::vector<std::string>& listed);
   contents read_manifests(const std::vector<std::string>& names);
   saved_file fetch(const std::string& name) const;
 

@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <random>
 #include <stdexcept>
+#include <thread>
 
 #include "persistence/backup/repository/base_names.hpp"
 #include "persistence/backup/repository/manifest.hpp"
@@ -96,14 +97,14 @@ class directory_target : public target {
 
  private:
   static uid_t user_of(const fs::path& file) {
-    struct stat found {};
+    struct stat found{};
     return ::stat(file.c_str(), &found) == 0 ? found.st_uid : 0;
   }
 
   /// The nodes must be able to read what root puts by hand. They write to the directory as its owner, as members of its group, or
   /// because an ACL or its mode lets them. Failures are ignored, because some file systems have no owners or modes.
   void share_with_nodes(const fs::path& file, const std::string& name) const {
-    struct stat parent {};
+    struct stat parent{};
     if (::geteuid() != 0 || ::stat(directory_.c_str(), &parent) != 0) return;
     // Other users can replace the file by a link.
     const unique_fd fd(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
@@ -115,7 +116,7 @@ class directory_target : public target {
     if ((parent.st_mode & S_IWGRP) != 0) mode |= S_IRGRP;
     if ((parent.st_mode & S_IWOTH) != 0 && !has_znodes) mode |= S_IROTH;
     [[maybe_unused]] const int ignored = ::fchown(fd.get(), user, parent.st_gid);
-    struct stat given {};
+    struct stat given{};
     if (::fstat(fd.get(), &given) == 0 && given.st_gid == parent.st_gid) ::fchmod(fd.get(), mode);
   }
 
@@ -125,6 +126,8 @@ class directory_target : public target {
 };
 
 }  // namespace
+
+void target::wait_for_listing() const { std::this_thread::sleep_for(std::chrono::seconds(1)); }
 
 fetched::fetched(fetched&& other) noexcept
     : file_(std::move(other.file_)), temporary_(std::exchange(other.temporary_, false)) {}

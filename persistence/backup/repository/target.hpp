@@ -42,6 +42,8 @@ class target {
   /// Announces the next calls of `get`, in their order, so that several files can be in flight. It holds until the next listing.
   virtual void read_ahead(const std::vector<std::string>& /*names*/) const {}
   virtual std::vector<std::string> list() const = 0;
+  /// Lets time pass before a listing that has lagged behind an upload is repeated.
+  virtual void wait_for_listing() const;
   /// Nothing happens if there is none.
   virtual void remove(const std::string& name) = 0;
   /// Removes what a `put` that was killed has left in the repository, once it is too old to be in progress.

@@ -31,15 +31,6 @@ zxid_t archive_resume_point(const contents& all, zxid_t retained_after) {
   return first_archive_end(all, retained_after != 0 ? std::min(earliest, retained_after) : earliest);
 }
 
-/// Whether a restore that sees these files gets from the base backup to this transaction.
-bool is_reachable(const std::vector<std::string>& names, const manifest& base, zxid_t zxid) {
-  contents seen;
-  for (const auto& name : names)
-    if (const auto file = parse_log_name(name); file && file->series == series_of(base.name)) seen.log.push_back(*file);
-  return std::ranges::count(names, base.file_name()) != 0 && std::ranges::count(names, base.name + ".json") != 0 &&
-         seen.end_of(base) >= zxid;
-}
-
 }  // namespace
 
 archive_ledger::archive_ledger(const policy& when, archive_state known) : when_(when), state_(std::move(known)) {
@@ -155,7 +146,7 @@ void archive_ledger::plan_from_listing(const listing_check::result& check, bool 
   if (base == nullptr) now_.verified_ms = 0;
 }
 
-/// The reported state is always derived from a listing, never from what the worker meant to write.
+/// A listing overrules what the worker has concluded from its uploads.
 void archive_ledger::set_listing(contents all) {
   listing_ = std::move(all);
   const auto covered = intact_coverage_of(listing_);
@@ -203,7 +194,7 @@ bool archive_ledger::on_archived(const log_archiving::result& done, zxid_t in_ba
   now_.behind_base += done.transactions;
   listing_.log.push_back(*done.file);
   if (state_.archived < done.file->after || done.file->last <= state_.archived || newest_base() == nullptr) return true;
-  if (!is_reachable(done.listed, *newest_base(), done.file->last)) return false;
+  if (!done.is_read_back) return false;
   state_.archived = done.file->last;
   state_.archived_ms = done.last_ms;
   return true;

@@ -20,10 +20,10 @@ class archive_ledger {
   std::vector<std::string> on_listed(const listing_check::result&, std::uint32_t location, bool may_write);
   void on_lease_read(const rival_lease& rival) { state_.rival = rival; }
   void on_unavailable() { state_.unavailable = true; }
-  /// Another node has archived more than this stopped node has committed.
-  void on_overtaken(zxid_t archived) { state_.archived = archived; }
+  /// For a stopped node, which has no listing to go by.
+  void set_recovery_point(zxid_t archived) { state_.archived = archived; }
   /// `in_base`: the base backup in progress goes at least up to this transaction; 0 if there is none.
-  /// Returns false if the recovery point should have advanced, but the repository lacks a file on the way to it.
+  /// Returns false if the recovery point should have advanced, but the file could not be read back.
   bool on_archived(const log_archiving::result&, zxid_t in_base);
   void on_base_begun();
   void on_base_taken(const base_backup::result&);

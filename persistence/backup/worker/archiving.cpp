@@ -1,6 +1,7 @@
 #include "persistence/backup/worker/archiving.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
@@ -13,16 +14,21 @@ bool log_archiving::step(task_host& host) {
     read(host);
     return records_.empty();
   }
-  require_repository_id(host.repository(), request_.repository_id);
+  require_right_repository(host.repository());
   result_.file = host.repository().add_log(request_.after, records_, lineage_, previous_epoch_id_, request_.series);
-  result_.listed = host.repository().complete_file_names();
-  if (const auto name = result_.file->name(); std::ranges::count(result_.listed, name) == 0)
-    host.repository().require_not_omitted(name);
-  else if (!read_back(host.repository(), *result_.file))
-    std::erase(result_.listed, name);
+  result_.is_read_back = read_back(host.repository(), *result_.file);
   result_.transactions = records_.size();
   result_.last_ms = time_of(records_.back());
   return true;
+}
+
+void log_archiving::require_right_repository(const store& repository) const {
+  if (request_.base_name.empty()) return require_repository_id(repository, request_.repository_id);
+  // The manifest shows that the repository is mounted, as the id would. It also names the key, which only a listing check compares otherwise.
+  const auto base = parse_manifest(repository.get_text(request_.base_name + ".json"));
+  if (repository.can_read(base)) return;
+  throw backup_error(problem_kind::key_mismatch, std::format("{}the backup {} needs {}; add that key to the key file",
+                                                             key_problem_prefix, base.name, key_text(base.key)));
 }
 
 void log_archiving::read(task_host& host) {
@@ -45,10 +51,10 @@ void log_archiving::read(task_host& host) {
 }
 
 bool log_merge::step(task_host& host) {
-  if (host.spare_disk_bytes() < 2 * bytes_) return true;
+  if (files_.empty() || host.spare_disk_bytes() < 2 * bytes_) return true;
   auto& repository = host.repository();
   // Retention may have removed the oldest files. A merged file must not hide a lost one either.
-  const auto all = repository.list();
+  const auto all = repository.list_with(files_.back().name());
   const auto is_gone = [&](const log_piece& file) { return std::ranges::find(all.log, file) == all.log.end(); };
   files_.erase(files_.begin(), std::find_if(files_.rbegin(), files_.rend(), is_gone).base());
   try {

@@ -5,7 +5,7 @@
 
 namespace troupe::backup {
 
-/// Archives one log file: reads the transactions, uploads them, and lists the repository as a restore would.
+/// Archives one log file: reads the transactions, uploads them, and reads the file back. It needs no listing.
 class log_archiving final : public task {
  public:
   struct request {
@@ -15,6 +15,8 @@ class log_archiving final : public task {
     zxid_t committed = 0;
     std::size_t max_bytes = 0;
     series_id series = 0;
+    std::string
+        base_name{};  ///< only for a worker that has not listed the repository: the backup that the file continues
   };
   struct result {
     std::optional<log_piece> file{};  ///< nothing: the node's log has no such transaction
@@ -23,7 +25,7 @@ class log_archiving final : public task {
     std::size_t transactions = 0;
     std::size_t bytes = 0;
     std::int64_t last_ms = 0;
-    std::vector<std::string> listed{};  ///< the repository's files after the upload
+    bool is_read_back = false;
   };
 
   explicit log_archiving(request wanted) : request_(std::move(wanted)) {}
@@ -32,6 +34,7 @@ class log_archiving final : public task {
  private:
   bool step(task_host&) override;
   void read(task_host&);
+  void require_right_repository(const store&) const;
 
   request request_;
   log_records records_;

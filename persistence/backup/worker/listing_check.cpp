@@ -21,10 +21,14 @@ bool listing_check::step(task_host& host) {
   return true;
 }
 
+contents listing_check::list(store& repository) const {
+  return request_.last_upload.empty() ? repository.list() : repository.list_with(request_.last_upload);
+}
+
 bool listing_check::is_unchanged(store& repository) {
   const auto& known = request_.known;
   if (request_.thorough) repository.forget_manifests();
-  result_.listing = repository.list();
+  result_.listing = list(repository);
   const auto& all = result_.listing;
   if (!all.has_id || all.bases.empty() || all.bases.back().name != known.base_name) return false;
   if (request_.thorough) require_repository_id(repository, known.repository_id);
@@ -39,14 +43,14 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
   const auto& known = request_.known;
   auto& all = result_.listing;
   repository.forget_manifests();
-  all = repository.list();
+  all = list(repository);
   const auto id = read_repository_id(repository);
   // The file system may have been mounted or unmounted since the listing.
   if (all.has_id != id.has_value()) all = repository.list();
   const auto known_id = known.location == request_.location ? known.repository_id : 0;
   if (known_id != 0 && !known.base_name.empty() &&
       std::ranges::count(all.every_base(), known.base_name, &manifest::name) == 0)
-    repository.require_not_omitted(known.base_name + ".json");
+    all = repository.list_with(known.base_name + ".json");
   if (known_id != 0) require_presence(all, id, known_id, known.base_name);
   if (request_.may_write)
     for (const auto& problem : all.problems) log(severity::warning, problem);

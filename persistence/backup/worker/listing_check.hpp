@@ -21,7 +21,8 @@ class listing_check final : public task {
     bool thorough = false;              ///< the repository id and the manifests are read again in any case
     member_addresses addresses{};
     bool tests_operations = false;
-    std::string test_file{};  ///< of the worker's last test of the operations; empty: there was none
+    std::string test_file{};    ///< of the worker's last test of the operations; empty: there was none
+    std::string last_upload{};  ///< the newest log file that no listing has shown yet; empty: there is none
   };
   enum class finding : std::uint8_t { must_wait, node_lags, unchanged, admitted };
   struct result {
@@ -45,6 +46,7 @@ class listing_check final : public task {
 
  private:
   bool step(task_host&) override;
+  contents list(store&) const;
   bool is_unchanged(store&);
   finding seek_admission(task_host&);
   bool lease_has_expired(task_host&);

@@ -5,6 +5,7 @@
 
 #include "base/clock.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/worker/after_stop.hpp"
 
 namespace troupe::backup {
 
@@ -153,11 +154,20 @@ void worker::schedule_overdue_pruning() {
   last_expired_ = newest;
 }
 
-/// Other nodes may be writing the same files, so only a listing check proves that the log is archived.
 void worker::schedule_last_log() {
   constexpr std::uint32_t max_failures = 3;
   if (at(lane::archive).failures >= max_failures) ended_ = true;
   if (ended_ || !is_ready(lane::archive)) return;
+  if (!needs_last_listing_ && is_recently_admitted(ledger_.state(), settings_.location, now().now_ms)) {
+    const auto known = ledger_.state();
+    ended_ = known.archived >= now().committed;
+    if (ended_) return;
+    at(lane::archive)
+        .running.emplace(log_archiving({node_, known.repository_id, known.archived, now().committed,
+                                        settings_.piece_bytes, series_of(known.base_name), known.base_name}));
+    return;
+  }
+  needs_last_listing_ = true;
   if (!admitted_) return start_listing_check();
   ended_ = now().archived == 0 || now().base_wanted || ledger_.state().archived >= now().committed;
   if (!ended_) start_archiving();
@@ -188,6 +198,7 @@ void worker::start_listing_check() {
   wanted.addresses = settings_.addresses;
   wanted.tests_operations = !operations_ || operations_->faulty != operation::none;
   wanted.test_file = test_file_;
+  wanted.last_upload = last_upload_;
   listing_wanted_ = false;
   at(lane::archive).running.emplace(listing_check(std::move(wanted)));
 }
@@ -248,13 +259,14 @@ void worker::on_ended(const listing_check& check) {
     if (check.failure()->kind != problem_kind::disk_space) ledger_.on_unavailable();
     return;
   }
+  last_upload_.clear();
   if (!admitted_) {
     constexpr std::int64_t check_again_ms = 250;
     at(lane::archive).retry_ms = now().now_ms + std::min(check_again_ms, settings_.longest_retry_ms);
     ended_ = order_.node_stopped;
     if (result.found != finding::node_lags) return;
     if (ended_ && result.admitted.confirmed && !result.admitted.new_timeline)
-      ledger_.on_overtaken(result.admitted.must_reach);
+      ledger_.set_recovery_point(result.admitted.must_reach);
     if (!lags_since_ms_) lags_since_ms_ = now().now_ms;
     if (now().now_ms - *lags_since_ms_ <= settings_.lag_timeout_ms) return;
     holds_lease_ = false;
@@ -295,18 +307,24 @@ void worker::adopt_operations(const operation_verdict& tested) {
 }
 
 void worker::on_ended(const log_archiving& archiving) {
-  if (archiving.failure() || archiving.needs_admission()) return;
   const auto& result = archiving.outcome();
+  if (order_.node_stopped && !needs_last_listing_) {
+    needs_last_listing_ = !result.is_read_back;
+    if (result.is_read_back) ledger_.set_recovery_point(result.file->last);
+    return;
+  }
+  if (archiving.failure() || archiving.needs_admission()) return;
   if (result.trimmed && ledger_.is_at_end_of_range()) log(severity::warning, trimmed_log_warning(ledger_.state()));
   const auto& background = at(lane::background).running;
   const bool takes_base = background && std::holds_alternative<base_backup>(*background);
   if (!ledger_.on_archived(result, takes_base ? background_begun_at_ : 0)) listing_wanted_ = true;
   at(lane::archive).failures = 0;
   if (order_.node_stopped) {
-    admitted_ = result.more_waits || result.trimmed;
+    admitted_ = result.is_read_back || result.trimmed;
     ended_ = !result.file && !result.trimmed;
   }
   if (!result.file) return;
+  last_upload_ = result.file->name();
   if (!unmerged_.empty() &&
       (unmerged_.back().last != result.file->after || unmerged_bytes_ >= settings_.merged_bytes)) {
     unmerged_.clear();

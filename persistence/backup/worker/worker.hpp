@@ -111,6 +111,8 @@ class worker {
   std::optional<std::string> last_expired_;  ///< the newest expired backup when retention was last reviewed
   bool holds_lease_ = false;
   bool ended_ = false;
+  bool needs_last_listing_ = false;  ///< the node has stopped, and the record of its ensemble does not suffice
+  std::string last_upload_;          ///< as in listing_check::request
   std::vector<log_piece> unmerged_;  ///< consecutive
   std::size_t unmerged_bytes_ = 0;
   zxid_t background_begun_at_ = 0;

@@ -221,7 +221,9 @@ TEST_CASE_FIXTURE(node_with_gap_warnings, "the backlog is archived although base
   SUBCASE("by the same worker") { catch_up(first); }
   SUBCASE("by the next worker") { catch_up(next); }
   SUBCASE("after a stopping node has archived only its last transactions") {
-    driven_worker stopping(kept, data.path, settings, around, first.state());
+    auto unchecked = first.state();
+    unchecked.checked_ms = 0;  // Only a listing shows the node those backups.
+    driven_worker stopping(kept, data.path, settings, around, unchecked);
     stopping.order.node_stopped = true;
     stopping.work(last());
     REQUIRE(stopping.state().archived == last());
