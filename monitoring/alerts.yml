@@ -129,7 +129,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The backup repository of {{ $labels.job }} is missing, unreadable, or belongs to another ensemble"
-          action: "Check its mount or its credentials. If it is lost for good, run `troupe backup init`."
+          action: "Check its mount or its credentials. If it was never created, or is lost for good, run `troupe backup init`."
       - alert: TroupeBackupUnverified
         expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 3h

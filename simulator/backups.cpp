@@ -7,6 +7,7 @@
 
 #include "cluster/backup/coordinator.hpp"
 #include "persistence/backup/operations/local_directories.hpp"
+#include "persistence/backup/operations/maintenance.hpp"
 #include "persistence/backup/operations/manual_backup.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/worker/after_stop.hpp"
@@ -120,6 +121,8 @@ backups::backups(world& w, ensemble& e)
       check_(w, e, repository_),
       settings_(random_worker_settings(w.chance_of("settings of backups"))),
       injects_faults_(chance_.one_in(2)) {
+  auto place = repository_.inspect();
+  backup::initialize_repository(place, w.chance_of("id of the repository")() | 1);
   nodes_.on_stopped = [this](node_id id, zxid_t applied) { archive_last_transactions(id, applied); };
   nodes_.on_backup_frame = [this](node_id to, node_id from, const shared_bytes& body) {
     auto* receiver = agent_of(to);
@@ -271,7 +274,7 @@ void backups::run_step(agent& a, backup::lane lane) {
   // The checks below compare a step's result with the repository, which may change during a slow step.
   const bool at_once = !a.process->is_in_step(lane) && (calm_ || !chance_.one_in(3));
   const auto progress = a.process->run_step(lane, !at_once);
-  if (repository_.take_stray_upload() && a.reported.repository_id != 0 && at_once)
+  if (repository_.take_stray_upload() && at_once)
     world_.breach("backups_current", "node " + std::to_string(a.host.id) + " writes into an empty mount point");
   const auto* test = dynamic_cast<const backup::restore_test*>(&task);
   const bool passed = test != nullptr && test->outcome() == backup::catalog::outcome::passed;

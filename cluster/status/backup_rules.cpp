@@ -18,11 +18,13 @@ finding no_backups(const ensemble_view& view) {
   finding found{"backup-not-configured", severity::info, 0, "no backups are configured"};
   if (node.deployed().started_by == deployment::kind::kubernetes) {
     found.remedies.push_back(
-        {"Set the chart's value `backup.to`, or the key `backup` in the ConfigMap of a manifest."});
+        {"Set the chart's value `backup.to`, or the key `backup` in the ConfigMap of a manifest. Then run `troupe "
+         "backup init` in one pod."});
     return found;
   }
   found.remedies.push_back(
-      {"Add `backup = {to = \"DIRECTORY\"}` to the configuration of every node, and restart one node at a time." +
+      {"Create a repository with `troupe backup init --repository=DIRECTORY`. Add `backup = {to = \"DIRECTORY\"}` to "
+       "the configuration of every node, and restart one node at a time." +
            node.edit_note(),
        node.safe_restart()});
   return found;
@@ -87,7 +89,7 @@ void add_nodes_without_access(const ensemble_view& view, std::vector<finding>& o
 }
 
 remedy start_repository(const node_commands& node) {
-  return {"If the repository is lost for good, start a new one.", node.for_node("backup init")};
+  return {"If the repository was never created, or is lost for good, create it.", node.for_node("backup init")};
 }
 
 /// Nodes that have lost all disks bootstrap a new ensemble, to which their own backups are foreign.

@@ -132,7 +132,7 @@ tls:
     extraDnsNames: []
 
 backup:
-  to: ""  # s3://bucket/prefix, or an existing directory that all pods share through extraVolumes
+  to: ""  # s3://bucket/prefix, or a directory that all pods share through extraVolumes; `troupe backup init` creates it
   # The rest also applies to `restore`.
   s3Region: ""
   s3Endpoint: ""

@@ -8,14 +8,14 @@
 namespace troupe::backup_service {
 
 backup::store open_repository(const backup_config& config, const std::filesystem::path& scratch,
-                              std::function<bool()> cancelled, bool read_only) {
+                              std::function<bool()> cancelled) {
   std::optional<backup::secret> key;
   if (!config.key_file.empty()) key = backup::read_secret(config.key_file);
-  return {open_repository_files(config, scratch, std::move(cancelled), read_only), std::move(key)};
+  return {open_repository_files(config, scratch, std::move(cancelled)), std::move(key)};
 }
 
 std::unique_ptr<backup::target> open_repository_files(const backup_config& config, const std::filesystem::path& scratch,
-                                                      std::function<bool()> cancelled, bool read_only) {
+                                                      std::function<bool()> cancelled) {
   backup::target_options target;
   if (config.in_s3())
     target.s3 = {.url = config.to.string(),
@@ -32,7 +32,6 @@ std::unique_ptr<backup::target> open_repository_files(const backup_config& confi
                  .as_of_ms = config.s3_as_of_ms};
   else
     target.directory = config.to;
-  target.read_only = read_only;
   target.commands = {config.put, config.get, config.list, config.remove};
   target.scratch = scratch;
   target.patience_ms = config.patience_ms;
@@ -42,7 +41,7 @@ std::unique_ptr<backup::target> open_repository_files(const backup_config& confi
 
 std::uint32_t location_of(const backup_config& config) {
   // A command line may spell the same place differently from the configuration file.
-  const bool is_directory = !config.to.empty() && !config.in_s3();
+  const bool is_directory = config.in_directory();
   auto place = (is_directory ? std::filesystem::absolute(config.to).lexically_normal() : config.to).string();
   while (place.ends_with('/')) place.pop_back();
   return persistence::crc32c(place + config.s3_endpoint + config.list);

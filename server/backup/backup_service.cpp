@@ -73,6 +73,7 @@ backup::worker_settings worker_settings_of(const options& o, bool node_stopped) 
   settings.when = {c.every_ms, c.every_transactions, c.log_every_ms, c.verify_every_ms};
   settings.keep = c.keep;
   settings.keep_for_ms = c.keep_for_ms;
+  settings.keep_log = c.keep_log;
   settings.addresses = o.addresses;
   settings.location = location_of(c);
   settings.uses_commands = c.to.empty();
@@ -252,11 +253,9 @@ void exit_after_timeout() {
 /// Empty if there is none. Reads one small file, and writes nothing to the repository.
 std::string access_problem(const options& o, std::uint64_t repository_id, const std::stop_token& stop) try {
   const auto scratch = o.data / "spool";
-  const bool is_directory = !o.config.to.empty() && !o.config.in_s3();
+  const bool is_directory = o.config.in_directory();
   if (!is_directory) std::filesystem::create_directory(scratch);
-  const backup::store repository(open_repository_files(
-                                     o.config, scratch, [&] { return stop.stop_requested(); }, true),
-                                 {});
+  const backup::store repository(open_repository_files(o.config, scratch, [&] { return stop.stop_requested(); }), {});
   backup::require_repository_id(repository, repository_id);
   if (is_directory && ::access(o.config.to.c_str(), R_OK | W_OK) != 0)
     persistence::fail_file(o.config.to, "write", errno);
@@ -272,9 +271,7 @@ std::string access_problem(const options& o, std::uint64_t repository_id, const 
 backup::archive_state find_any_backup(const options& o, const std::stop_token& stop) try {
   const auto scratch = o.data / "spool";
   std::filesystem::create_directory(scratch);
-  const backup::store repository(open_repository_files(
-                                     o.config, scratch, [&] { return stop.stop_requested(); }, false),
-                                 {});
+  const backup::store repository(open_repository_files(o.config, scratch, [&] { return stop.stop_requested(); }), {});
   return {.base_name = any_backup_file(repository)};
 } catch (const std::exception& e) {
   return {.problem = e.what()};

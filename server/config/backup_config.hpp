@@ -26,10 +26,12 @@ struct backup_config {
   std::int64_t log_every_ms{};
   std::size_t keep{};
   std::int64_t keep_for_ms{};
+  std::size_t keep_log{};
   std::int64_t verify_every_ms{};
   std::int64_t patience_ms{};
 
   bool in_s3() const { return to.native().starts_with("s3://"); }
+  bool in_directory() const { return !to.empty() && !in_s3(); }
   bool locks_objects() const { return !s3_lock_mode.empty(); }
   bool on() const { return !to.empty() || !put.empty() || !get.empty() || !list.empty() || !remove.empty(); }
   bool operator==(const backup_config&) const = default;

@@ -64,12 +64,15 @@ const table<backup_config>& backup_keys() {
       {"archive-every", &c::log_every_ms, duration{100, ten_years_ms}, 5 * second_ms,
        "Interval at which the transaction log is archived."},
       {"keep", &c::keep, integer{1, trillion}, 7,
-       "Number of newest base backups to retain, each with its archived log. Troupe also retains one backup from "
+       "Number of newest base backups to retain. Troupe also retains one backup from "
        "each of the last `keep` intervals of `every`, so that unscheduled backups do not displace scheduled ones. The "
        "repository can therefore hold twice `keep` backups. If `every-transactions` is set, Troupe does not retain "
        "these additional backups."},
       {"keep-for", &c::keep_for_ms, duration{0, ten_years_ms}, 0,
-       "Base backups younger than this are also retained, each with its archived log."},
+       "Base backups younger than this are also retained."},
+      {"keep-log", &c::keep_log, integer{1, trillion}, unset{"all"},
+       "Number of newest base backups that keep their archived log. An older backup restores only the moment at which "
+       "it was taken."},
       {"verify-every", &c::verify_every_ms, duration{second_ms, ten_years_ms}, day_ms,
        "Interval between restore tests."},
       {"command-timeout", &c::patience_ms, duration{second_ms, ten_years_ms}, hour_ms,

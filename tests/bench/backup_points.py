@@ -14,6 +14,7 @@ RATES = (400, 10_000)
 def start_backups(ensemble, store):
     """Schedules one base backup after the other, and returns the id of the process that takes them."""
     store.mkdir()
+    ensemble.tool("backup", "init", "--repository=%s" % store)
     ensemble.tool("backup", "now", "--repository=%s" % store, "--data=" + ensemble.path(1, "data"))
     ensemble.tool("backup", "verify", "--repository=%s" % store)  # so that no trial is due
     ensemble.down()

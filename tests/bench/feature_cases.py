@@ -220,7 +220,7 @@ def backup_of_a_tree(site: Site) -> None:
     site.troupe("restore", None, "restore", place, "--drill", f"--into={site.new_folder()}")
 
 
-@times("backup list", "backup verify --all", "backup prune", "backup init")
+@times("backup list", "backup verify --all", "backup pin", "backup unpin", "backup prune", "backup init")
 def many_backups(site: Site) -> None:
     """The input is the number of base backups. The tree stays small, and the same number of writes follows each backup."""
     repository, writes = site.new_folder(), site.new_folder() / "lines"
@@ -233,7 +233,10 @@ def many_backups(site: Site) -> None:
         node.down()
         for subcommand, *words in ("list",), ("verify", "--all"):
             site.troupe(" ".join(("backup", subcommand, *words)), None, "backup", subcommand, *words, f"--repository={repository}")
-        site.troupe("backup prune", None, "backup", "prune", "--keep=1", f"--repository={repository}")
+        newest = max(repository.glob("*.backup")).stem
+    for subcommand in "pin", "unpin":
+        site.troupe(f"backup {subcommand}", None, "backup", subcommand, newest, f"--repository={repository}")
+    site.troupe("backup prune", None, "backup", "prune", "--keep=1", f"--repository={repository}")
         site.troupe("backup init", None, "backup", "init", config(node), '--set=backup={to="%s"}' % site.new_folder())
 
 

@@ -249,7 +249,7 @@ class Troupe(Site, zoo_servers.Troupe):
 
     def backup(self) -> Figures:
         self.lengthen_log()
-        self.path(VOTER, "backups").mkdir()
+        harness.new_repository(self.path(VOTER, "backups"))
         return self.run_command(plain_read(self.data_files()), "backup", "now", f"--zoo-cfg={self.path(VOTER, 'zoo.cfg')}",
                                 '--set=backup={to="%s"}' % self.path(VOTER, "backups"))
 

@@ -80,7 +80,7 @@ class SecuredConsole(harness.CommandTest):
         self.assertEqual(page.errors(), [])
 
     def test_the_command_that_is_shown_for_a_deleted_znode_runs_as_it_is(self):
-        (self.dir / "backups").mkdir()
+        harness.new_repository(self.dir / "backups")
         ports = self.start_node(f"--repository={self.dir}/backups")
         client = self.start_client(ports)
         address = self.import_certificates(ports).quoted("https://")

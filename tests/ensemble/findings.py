@@ -489,7 +489,7 @@ class Backups(FindingTest):
     def setUp(self):
         super().setUp()
         self.repository = self.dir / "repository"
-        self.repository.mkdir()
+        harness.new_repository(self.repository)
 
     def wait_until_archived(self):
         def is_current():

@@ -122,7 +122,7 @@ class LargeTree(unittest.TestCase):
     def check_backup(self):
         """The command may share the node's container, of which a full node leaves a tenth. The node has been killed."""
         repository = self.nodes.path(VOTER, "backups")
-        repository.mkdir()
+        harness.new_repository(repository)
         words = [harness.EXECUTABLE, "backup", "now", self.place, "--accept-data-loss", '--set=backup={to="%s"}' % repository]
         with subprocess.Popen(words, stdout=subprocess.DEVNULL) as command, PeakMemory(command.pid) as peak:
             self.assertEqual(command.wait(), 0)

@@ -33,7 +33,7 @@ class ScatteredUpdates(resident_memory.MeasuredTest):
 
     def back_up(self, name):
         repository = pathlib.Path(self.ensemble.directory, name)
-        repository.mkdir()
+        harness.new_repository(repository)
         peak, _ = self.usage_of("backup", "now", "--repository=%s" % repository, "--data=" + self.ensemble.data(1))
         [manifest] = repository.glob("0*.json")
         return repository, json.loads(manifest.read_text())["records"], peak
@@ -68,7 +68,7 @@ class UnarchivedLog(harness.EnsembleTest):
     def test_a_restart_during_an_outage_of_the_repository_leaves_no_gap(self):
         ensemble = self.ensemble
         repository = pathlib.Path(ensemble.directory, "repository")
-        repository.mkdir()
+        harness.new_repository(repository)
 
         def restart_and_write():
             ensemble.kill(1)

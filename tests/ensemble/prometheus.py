@@ -91,8 +91,6 @@ class Prometheus(harness.EnsembleTest):
 
     def test_each_query_of_the_dashboard_finds_something(self):
         self.ensemble.wait_for_all()
-        pathlib.Path(self.ensemble.directory, "backups").mkdir()
-        self.ensemble.tool("backup", "init", f"--dir={self.ensemble.directory}")
         # A healthy ensemble has no findings.
         follower = self.ensemble.followers()[0]
         self.ensemble.kill(follower)

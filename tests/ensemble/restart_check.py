@@ -269,8 +269,10 @@ class PlannedNode(unittest.TestCase):
         self.assert_fails(self.check('backup = {to = "backups"}'), 1, "create or mount the backup repository")
         (self.dir / "backups").mkdir()
         self.assert_fails(self.check('backup = {to = "backups", key-file = "missing.key"}'), 1, "missing.key")
+        self.assert_fails(self.check('backup = {to = "backups"}'), 1, "troupe backup init")
+        harness.new_repository(self.dir / "backups")
         self.assertEqual(self.check('backup = {to = "backups"}')[0], 0)
-        self.assertEqual(os.listdir(self.dir / "backups"), [])
+        self.assertEqual(os.listdir(self.dir / "backups"), ["repository.id"])
 
     @unittest.skipIf(os.geteuid() != 0, "only root can act as another user")
     def test_root_checks_with_the_rights_of_the_user(self):

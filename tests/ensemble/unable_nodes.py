@@ -38,7 +38,7 @@ class UnableNodes(unittest.TestCase):
         e.down()
         harness.copy_executable(e.directory)
         self.repository = pathlib.Path(e.directory, "backups")
-        self.repository.mkdir()
+        harness.new_repository(self.repository)
         for node in NODES:
             e.configure(node, {"data-dir": f'"{self.volumes[node]}/data"', "backup": f'{{to = "{self.repository}", archive-every = 200ms}}'})
             e.configure(node, {"bootstrap-acls": None})  # The tests create znodes below the root.

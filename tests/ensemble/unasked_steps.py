@@ -22,20 +22,26 @@ class EmptyNodes(CarelessTest):
         e.start(1, 2)
         e.wait_for_service(1, 2)
 
-    def test_they_bootstrap_once_their_repository_turns_out_to_be_empty(self):
-        repository = self.scratch() / "mount"
-        e = self.begin(2, {"backup": '{to = "%s"}' % repository})
+    def test_they_bootstrap_beside_an_empty_mount_point_only_once_it_is_made_a_repository(self):
+        e = self.begin_with_backups(2)
         self.lose(1, 2)
+        self.repository.rename(self.scratch() / "unmounted")
+        self.repository.mkdir()
+        log = e.server_log().from_now()
         e.start(1, 2)
-        self.assertIn("create or mount", wait_for_finding(self.file(1), "no-quorum", "cannot be read")["remedies"][0]["text"])
+        log.wait_for("is not a backup repository")
+        remedies = wait_for_finding(self.file(1), "no-quorum", "cannot be read")["remedies"]
+        self.assertIn("create or mount", remedies[0]["text"])
         self.assertIn("would not serve until it can read the repository", harness.run("node", self.file(1), "--check")[1])
-        repository.mkdir()
+        self.assertEqual(list(self.repository.iterdir()), [])
+        init, = (one["command"] for one in remedies if "backup init" in (one["command"] or ""))
+        e.tool(*init.split()[1:])
         e.wait_for_service(1, 2)
 
     def test_they_bootstrap_although_the_listing_takes_longer_than_the_start_waits(self):
         e = self.begin(2)
         self.lose(1, 2)
-        folder = self.scratch()
+        folder = harness.new_repository(self.scratch())
         e.configure(1, {"backup": f'{{put = "cp %p {folder}/%f", get = "cp {folder}/%f %p", list = "sleep 11; ls {folder}", remove = "rm {folder}/%f"}}'})
         log = e.server_log().from_now()
         e.start(1, 2)
@@ -56,7 +62,7 @@ class EmptyNodes(CarelessTest):
         self.assertIn("archived", self.ensemble.tool("cli", f"--dir={directory}", "ls", "/"))
 
     def test_a_standalone_node_that_waits_beside_its_backups_is_restored_without_replace(self):
-        folder, repository, port = self.scratch(), self.scratch(), harness.free_ports(1)
+        folder, repository, port = self.scratch(), harness.new_repository(self.scratch()), harness.free_ports(1)
         (folder / "node.conf").write_text(f'[troupe]\ndata-dir = "{folder}/data"\nclient-port = {port}\nballast = false\n'
                                           f'backup = {{to = "{repository}", archive-every = 200ms}}\n')
         config = f"--config-file={folder}/node.conf"
@@ -84,7 +90,7 @@ class ManualBackups(CarelessTest):
     def test_the_backup_of_a_member_that_does_not_serve_is_written_but_fails(self):
         e = self.begin(2)
         self.create(1, "/kept")
-        repository = f"--repository={self.scratch()}"
+        repository = f"--repository={harness.new_repository(self.scratch())}"
         now = "backup", "now", f"--data={e.data(1)}", repository
         self.assertEqual(harness.run(*now)[::2], (0, ""))
         # Another container has the node's files, but does not see its process.

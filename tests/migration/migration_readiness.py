@@ -259,7 +259,7 @@ class Readiness(MigrationCase):
         self.troupe.wait_for_all()
         self.zookeeper.kill()
         self.assertEqual(harness.run("node", "--check", "--config-file=" + self.troupe.path(1, "node.conf"))[0], 0)
-        repository = "--repository=%s" % (self.dir / "backups")
+        repository = "--repository=%s" % harness.new_repository(self.dir / "backups")
         code, _, err = harness.run("backup", "now", repository, "--data=%s" % self.troupe.data(1))
         self.assertEqual(code, 0, err)
         for node in self.troupe.nodes:

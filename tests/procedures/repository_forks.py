@@ -16,7 +16,7 @@ class RepositoryForks(Scenario):
     def setUp(self):
         super().setUp()
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (self.folder / "repository").mkdir()
+        harness.new_repository(self.folder / "repository")
         self.repository = f"--repository={self.folder}/repository"
         self.flags = [f'--set=backup={{to = "{self.folder}/repository", archive-every = 200ms}}']
         self.production = self.ensemble(flags=self.flags)
@@ -96,7 +96,7 @@ class RepositoryForks(Scenario):
         single.server_log(1).wait_for("the repository has backups of another ensemble")
         self.assertIn("must not change the backups", harness.run("backup", "prune", f"--zoo-cfg={single.path(1, 'zoo.cfg')}", *self.flags)[2])
         single.stop()
-        (self.folder / "new").mkdir()
+        harness.new_repository(self.folder / "new")
         self.repository = f"--repository={self.folder}/new"
         single.flags = [self.flags[0].replace("/repository", "/new")]
         single.up()

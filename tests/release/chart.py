@@ -260,6 +260,8 @@ class Chart(UnderWrites):
         claim = self.api.call("POST", "persistentvolumeclaims", claim_named("backups"))
         repository = self.kubelet.storage / claim["metadata"]["uid"]
         run("install", "-d", "-m", "777", repository / "old", repository / "new")
+        for release in "old", "new":
+            harness.new_repository(repository / release)
 
         def install(release, **values):
             pem = self.create_tls_secret(release, files)

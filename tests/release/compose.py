@@ -45,6 +45,11 @@ class Compose(engine.DockerTest):
         self.compose("up", "-d")
         self.ensemble.wait_for_all()
 
+    def up_with_backups(self):
+        self.compose("up", "-d")
+        self.compose("exec", "-T", "zoo1", "troupe", "backup", "init", "--repository=/backups")
+        self.ensemble.wait_for_all()
+
     def edit(self, file, old, new):
         text = (self.dir / file).read_text()
         self.assertIn(old, text)
@@ -109,7 +114,7 @@ class Compose(engine.DockerTest):
 
     def test_the_restore_runbook_restores_all_nodes_from_a_named_volume(self):
         self.edit(NODE_CONF, "; backup", "backup")
-        self.up()
+        self.up_with_backups()
         self.assert_restores_all_nodes()
 
     def test_so_it_does_if_the_members_are_flags_as_in_the_file_of_0_7(self):
@@ -121,7 +126,7 @@ class Compose(engine.DockerTest):
                            '--set=backup={to = "/backups"}', "--set=http-port=8080", "--set=peer-secret-required=false"],
             "command": [f"--set=id={n}"], "environment": {"TROUPE_OPTIONS": "--config-file=/etc/troupe/node.conf --set=http-port=8080"},
             "read_only": True, "ports": [f"127.0.0.1:218{n}:2181"], "volumes": [f"zoo{n}:/var/lib/troupe", "backups:/backups"]} for n in (1, 2, 3)})
-        self.up()
+        self.up_with_backups()
         self.assert_restores_all_nodes()
         # Another container on the same volumes cannot see the flags.
         code, output = attempt("run", "--rm", "--volumes-from", self.container("zoo1"), "localhost/troupe:source", "troupe", "restore",

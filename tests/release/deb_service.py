@@ -92,6 +92,7 @@ class DebService(ServicePackage, MachinesTest, UnderWrites):
 
     def test_a_repository_command_may_be_written_in_java(self):
         self.start_service()
+        self.machines.create_repository("/backups")
         self.add_key('backup = {put = "java -version && cp %p /backups/%f", get = "cp /backups/%f %p", list = "ls /backups", remove = "rm /backups/%f"}')
         self.sh(1, "troupe cli create /a && systemctl restart troupe")
         self.machines.wait_for_output(1, "troupe status", "backups: the newest")

@@ -39,7 +39,7 @@ class Ensemble(DeploymentTest):
     def test_steps_are_judged(self):
         self.boot("zoo1", "zoo2", "zoo3").install_troupe()
         self.here("troupe init --dir=prod --repository=/backups/prod --set=memory=1GiB zoo1 zoo2 zoo3")
-        self.sh(1, "install -d -o troupe /backups/prod")
+        self.machines.create_repository("/backups/prod")
         self.deploy()
         self.restore_and_replace_a_machine()
         self.restart_a_node_that_runs_with_an_edit()
@@ -185,6 +185,9 @@ class ServiceSettings(DeploymentTest):
         self.machines.write(1, DROP_IN, f"[Service]\nSupplementaryGroups=keys\nEnvironment=AWS_ACCESS_KEY_ID={s3_server.ACCESS_KEY}\n"
                                         f"Environment=AWS_SECRET_ACCESS_KEY={s3_server.SECRET_KEY}\n")
         self.sh(1, "systemctl daemon-reload")
+        self.assertIn("troupe backup init", self.deploy(succeeds=False))
+        self.sh(1, f"set -a && . /etc/default/troupe && AWS_ACCESS_KEY_ID={s3_server.ACCESS_KEY} AWS_SECRET_ACCESS_KEY={s3_server.SECRET_KEY} "
+                   f"troupe backup init --repository={s3.url('prod')} --s3-endpoint={s3.endpoint} --s3-ca=/etc/s3-ca.pem")
         self.deploy()
         self.machines.wait_for(lambda: os.listdir(s3.bucket), "the node has written to the bucket")
 
@@ -199,7 +202,7 @@ class ServiceSettings(DeploymentTest):
         self.assertEqual(check(), "/etc/troupe/node.conf: the node would start\n")
         self.assertIn("systemd hides /home", check("--set=data-dir=/home/troupe", succeeds=False))
         self.assertIn("""/home/50%n $HOME ('audit')""", check("--set='audit=/home/50%n $HOME'", succeeds=False))
-        self.sh(1, "install -d -o troupe /usr/local/backups")
+        self.machines.create_repository("/usr/local/backups")
         backups = """--set='backup={to="/usr/local/backups"}'"""
         self.assertIn("ReadWritePaths", check(backups, succeeds=False))
         # The check must not run the service's other commands, and must not start or stop other units.

@@ -22,6 +22,7 @@ class Rounds(MachinesTest, UnderWrites):
     def test_no_change_of_the_peer_connections_or_the_keys_interrupts_the_service(self):
         machines = self.boot("zoo1", "zoo2", "zoo3")
         machines.install_troupe()
+        machines.create_repository("/backups")
         self.admin("troupe init --dir=prod --repository=/backups zoo1 zoo2 zoo3")
         secured = (machines.home / "prod/common.conf").read_text()
         self.set_settings(re.sub(rf"(?m)^({'|'.join(PEER_KEYS)}) = .*\n", "", secured) + "peer-secret-required = false\n")

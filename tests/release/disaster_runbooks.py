@@ -22,6 +22,7 @@ chown -R troupe: /var/lib/troupe
 mkdir -m 700 {DATA}/log/lost+found
 chown root:troupe /backups
 chmod 2770 /backups
+troupe backup init --repository=/backups
 """
 
 

@@ -69,6 +69,10 @@ class VolumeTest(harness.CommandTest):
         os.chown(path, NOBODY, NOBODY)
         return path
 
+    def make_repository(self, path: pathlib.Path) -> pathlib.Path:
+        self.sh(f"troupe backup init --repository={self.make_directory(path)}")
+        return path
+
     def configure(self, min_free_mib: int, more: str = "") -> None:
         self.write(f'[troupe]\ndata-dir = "{self.data}"\nclient-port = {self.port}\nmin-free-space = "{min_free_mib}MiB"\n'
                    f'memory = "4GiB"\nmax-session-timeout = 60s\n{more}\n').chmod(0o644)
@@ -137,7 +141,7 @@ class SharedRepository(VolumeTest):
 
     def test_status_names_the_repository_and_its_command_frees_the_volume(self):
         self.mount("ext4", 400)
-        repository = self.make_directory(self.volume / "backups")
+        repository = self.make_repository(self.volume / "backups")
         self.configure(64, f'ballast = false\nbackup = {{to = "{repository}", archive-every = 200ms}}')
         self.start()
         for _ in range(20):
@@ -166,7 +170,7 @@ class SharedRepository(VolumeTest):
 
     def test_status_offers_no_backup_that_would_fill_the_volume(self):
         self.mount("ext4", 400)
-        repository = self.make_directory(self.volume / "backups")
+        repository = self.make_repository(self.volume / "backups")
         self.configure(64, f'ballast = false\nbackup = {{to = "{repository}", archive-every = 200ms}}')
         self.start()
         for _ in range(80):
@@ -212,7 +216,7 @@ class FullExt4(VolumeTest):
 
     def test_a_full_data_disk_is_not_reported_as_a_missing_repository(self):
         self.mount("ext4", 400)
-        repository = self.make_directory(self.dir / "backups")
+        repository = self.make_repository(self.dir / "backups")
         self.make_directory(self.data).chmod(0o700)
         for store in "log", "state":  # The node itself has room, so that it goes on serving.
             (self.data / store).symlink_to(self.make_directory(self.dir / f"{store}-disk"))

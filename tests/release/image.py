@@ -246,6 +246,7 @@ class Image(engine.DockerTest):
         self.wait_until_healthy("zoo")
         self.inside("zoo", "troupe", "cli", "create /a kept")
         self.start(zoo={**service, "image": "troupe:root"})
+        self.inside("zoo", "troupe", "backup", "init", "--repository=/backups")
         self.wait_for_backup("zoo")
         self.inside("zoo", "troupe", "backup", "now", "--zoo-cfg=/bitnami/zookeeper/data/troupe-zoo.cfg")
         self.compose("down")

@@ -61,7 +61,7 @@ class InPlaceTest(MachinesTest):
         self.sh(node, "rm -r /etc/troupe/node.conf.unfinished && ! pgrep java")
 
     def migrate_in_again(self, check, migrate):
-        self.sh(1, "install -d -o troupe -g troupe /backups/second")
+        self.machines.create_repository("/backups/second")
         for node in self.machines.nodes:
             self.set_keys(node, Runbook("from-zookeeper.md", "In place", None, {}).settings("backup"))
             self.sh(node, check)
@@ -110,7 +110,7 @@ class InPlaceTest(MachinesTest):
         self.sh(WORKSTATION, line.replace("zoo1 zoo2 zoo3", " ".join(self.machines.hosts[node] for node in self.machines.nodes)))
         self.assertIn("Nothing to do", self.sh(WORKSTATION, "troupe deploy --dir=prod"))
         self.assertEqual(running(), before)
-        self.sh(1, "install -d -o troupe -g troupe /backups/prod")
+        self.machines.create_repository("/backups/prod")
 
     def follow_recipe(self, heading, blocks=slice(None), further_lines=""):
         """Puts the section's settings into common.conf, and deploys them."""

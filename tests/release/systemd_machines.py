@@ -211,6 +211,9 @@ class Machines(harness.Servers):
         for node in nodes or self.nodes:
             self.sh(node, "dpkg --install /share/troupe.deb && chown troupe: /backups")
 
+    def create_repository(self, path):
+        self.sh(1, f"install -d -o troupe -g troupe {path} && troupe backup init --repository={path}")
+
     def listening_ports(self, node):
         """The TCP ports that other machines can reach."""
         addresses = (line.split()[3] for line in self.sh(node, "ss --no-header --listening --tcp --numeric").splitlines())

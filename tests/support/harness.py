@@ -48,6 +48,13 @@ def run(*arguments, timeout=120, cwd=None):
     return done.returncode, done.stdout, done.stderr
 
 
+def new_repository(path):
+    """Runs `troupe backup init` for a directory, and returns the directory."""
+    code, _, err = run("backup", "init", f"--repository={path}")
+    assert code == 0, err
+    return path
+
+
 def private_libraries():
     return pathlib.Path(EXECUTABLE).resolve().parents[1] / "lib/troupe"
 

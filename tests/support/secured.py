@@ -105,6 +105,8 @@ class SecuredEnsemble(harness.Ensemble):
                 text = (folder / "node.conf").read_text()
                 (folder / "node.conf").write_text(text.replace(', address = "127.0.0.1:', f', address = "{self.name}:'))
             self.configure(node, {**convert(folder, form), **late})
+        if late:
+            self.tool("backup", "init", f"--config-file={self.path(1, 'node.conf')}")
         return self.up()
 
     def up(self, *more):

@@ -140,7 +140,7 @@ class Automation(harness.CommandTest):
 
     def test_restore_once_restores_only_an_empty_ensemble(self):
         nodes = self.nodes
-        repository = '--set=backup={to = "%s"}' % self.dir
+        repository = '--set=backup={to = "%s"}' % harness.new_repository(self.dir)
         restore = "restore", "--once", self.config(1), repository, "--into=" + nodes.data(1)
         nodes.tool("cli", "-server", nodes.host(1), "create /a saved")
         nodes.down()
@@ -171,7 +171,7 @@ class Automation(harness.CommandTest):
 
     def test_restore_once_refuses_a_fixed_moment_from_which_the_repository_has_gone_on(self):
         nodes = self.nodes
-        repository = '--set=backup={to = "%s"}' % self.dir
+        repository = '--set=backup={to = "%s"}' % harness.new_repository(self.dir)
 
         def back_up_and_lose_all_disks():
             nodes.down()

@@ -24,7 +24,7 @@ class ScheduledBackups(harness.CommandTest):
     def setUp(self):
         super().setUp()
         self.repository = self.dir / "repository"
-        self.repository.mkdir()
+        harness.new_repository(self.repository)
 
     def start(self, size=1, settings=None, place=None):
         place = place or f'to = "{self.repository}"'
@@ -86,7 +86,7 @@ class OtherSettings(ScheduledBackups):
         self.archive(self.client())
 
     def test_no_client_port(self):
-        self.start(settings={"backup": f'{{to = "{self.dir}/absent"}}'})
+        self.start(settings={"backup": f'{{to = "{self.dir}/absent/repository"}}'})
         zxid = self.client().set("/", b"").mzxid
         self.ensemble.down()
         self.ensemble.tool("certs", f"--dir={self.dir}/certs", "127.0.0.1")
@@ -211,7 +211,7 @@ class DamagedRepository(ScheduledBackups):
         self.wait_for_metric("backup_healthy", equal=1)
 
         self.repository.rename(self.dir / "lost")
-        self.assertIn("No such file or directory; create or mount", harness.run("backup", "init", f"--repository={self.repository}")[2])
+        self.assertIn("the parent directory is missing", harness.run("backup", "init", f"--repository={self.repository}/below")[2])
         self.repository.mkdir()
         client.set("/", b"while it runs")
         self.wait_for_metric("backup_repository_available", equal=0)
@@ -319,7 +319,8 @@ class GracefulStop(ScheduledBackups):
 
     def test_waits_for_the_backup_process_to_end_its_command(self):
         waits = self.dir / "waits"
-        self.start(place=f'put = "seq 500 | xargs touch; touch {waits}; sleep 600", get = "false", list = "true", remove = "true"')
+        self.start(place=f'put = "seq 500 | xargs touch; touch {waits}; sleep 600", '
+                         f'get = "cp {self.repository}/%f %p", list = "ls {self.repository}", remove = "true"')
         self.client()
         self.wait_until("the upload", waits.exists)
         worker = self.backup_process()
@@ -331,7 +332,8 @@ class GracefulStop(ScheduledBackups):
 
     def test_by_sigkill_ends_the_backup_process_and_its_command(self):
         started = self.dir / "started"
-        self.start(place=f'put = "echo $$ > {started}.new; mv {started}.new {started}; sleep 600", get = "false", list = "true", remove = "true"')
+        self.start(place=f'put = "echo $$ > {started}.new; mv {started}.new {started}; sleep 600", '
+                         f'get = "cp {self.repository}/%f %p", list = "ls {self.repository}", remove = "true"')
         self.client()
         self.wait_until("the upload", started.exists)
         worker, command = self.backup_process(), int(started.read_text())
@@ -370,7 +372,7 @@ class Commands(ScheduledBackups):
             waits.unlink()
 
     def test_the_status_names_the_error_but_not_the_output_of_the_command(self):
-        self.start_with("echo password >&2; exit 1")
+        self.start_with("if test %f != repository.id; then echo password >&2; exit 1; fi")
         self.client()
         status = wait_for_status(f"--dir={self.ensemble.directory}", lambda now: "`put` does not work" in str(now), "the error")
         self.assertNotIn("password", str(status))
@@ -554,7 +556,7 @@ class RememberedRepository(ScheduledBackups):
 
 class Memory(ScheduledBackups):
     def test_a_restore_test_that_does_not_fit_is_not_started(self):
-        self.start(settings={"backup": f'{{to = "{self.dir}/absent"}}'})
+        self.start(settings={"backup": f'{{to = "{self.dir}/absent/repository"}}'})
         client = self.client()
         for number in range(40):
             client.create(f"/{number}", bytes(1_000_000))

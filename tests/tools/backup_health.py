@@ -76,9 +76,10 @@ class FaultyOperations(ScheduledBackups):
         self.ensemble = harness.Ensemble(1, {"ballast": "false"})
         self.addCleanup(self.ensemble.close)
         for changed, words in (({"put": "false"}, "`put` does not work"), ({"put": "true"}, "`get` does not return"),
-                               ({"get": "echo other > %p"}, "`get` does not return"), ({"list": "true"}, "`list` does not work")):
+                               ({"get": "echo other > %p"}, "`get` does not return"),
+                               ({"list": "echo repository.id"}, "`list` does not work")):
             code, _, err = harness.run("backup", "now", f"--data={self.ensemble.data(1)}", *self.options(**changed))
-            self.assertEqual((code, self.files("*")), (1, []))
+            self.assertEqual((code, self.files("*")), (1, self.files("repository.id")))
             self.assertIn(words, err)
 
 

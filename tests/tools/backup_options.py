@@ -42,6 +42,29 @@ class ByHand(OneNode):
         self.assertEqual(predicted.count("would remove"), 2)
         self.assertEqual(self.output_of(*prune), predicted.replace("would remove", "removed"))
 
+    def test_a_pinned_backup_outlasts_pruning_until_it_is_unpinned(self):
+        place = f"--repository={self.store}"
+        first = self.back_up_value(b"pinned")
+        self.assertEqual(self.output_of("backup", "pin", place), f"pinned {first}\n")
+        second = self.back_up_value(b"second")
+        self.back_up_value(b"third")
+        self.assertEqual(self.output_of("backup", "prune", "--keep=1", place), f"removed {second}\n")
+        self.assertRegex(self.output_of("backup", "list", place), f"{first} .*, pinned\n")
+        self.output_of("restore", place, f"--backup={first}", f"--into={self.dir}/new")
+        self.assertIn('/a "pinned"', self.output_of("tree", f"--data={self.dir}/new"))
+        self.output_of("backup", "unpin", first, place)
+        self.assertEqual(self.output_of("backup", "prune", "--keep=1", place), f"removed {first}\n")
+
+    def test_only_init_creates_a_repository(self):
+        now = ("backup", "now", f"--data={self.data}")
+        mount_point = self.dir / "mount"
+        mount_point.mkdir()
+        for place in mount_point, mount_point / "troupe":
+            for command in now, (*now, "--dry-run"), ("backup", "list"), ("backup", "prune", "--keep=1"):
+                self.assert_fails((*command, f"--repository={place}"), "troupe backup init")
+        self.assertEqual(list(mount_point.iterdir()), [])
+        self.output_of(*now, f"--repository={harness.new_repository(mount_point / 'troupe')}")
+
     def test_prune_does_not_remove_the_last_intact_backup(self):
         names = [self.back_up_value(b"%d" % number) for number in range(3)]
         prune = ("backup", "prune", f"--repository={self.store}")
@@ -63,7 +86,7 @@ class ByHand(OneNode):
             self.output_of(*restore)
 
     def test_a_repository_inside_the_data_directory_is_not_set_aside(self):
-        self.store = self.data / "backups"
+        self.store = harness.new_repository(self.data / "backups")
         name = self.back_up()
         self.stop()
         for command in (("recover", f"--data={self.data}", "--in-place"),

@@ -47,6 +47,8 @@ class Runbooks(ScheduledBackups):
         self.wait_for_restore_test()
         client.create("/app/config", b"good", makepath=True)
         self.follow("List, verify and take backups by hand")
+        self.follow("Turn on backups")
+        self.follow("Pin a backup")
         self.follow("Give the repository to another ensemble")
 
         undo_deletion, undo_write = self.blocks.pop("Undo a deletion or a bad write")

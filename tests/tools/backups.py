@@ -20,7 +20,7 @@ class BackupTest(harness.CommandTest):
     def setUp(self):
         super().setUp()
         self.store = self.dir / "store"
-        self.store.mkdir()
+        harness.new_repository(self.store)
         self.key = self.write("0123456789abcdef" * 4 + "\n", "key")
         policy = self.backup.format(store=self.store, key=self.key, dir=self.dir)
         self.ensemble = harness.Ensemble(3, {"backup": policy, "snapshot-distance": 300, "tick": "200ms", **self.settings})

@@ -71,7 +71,7 @@ class Refusals(Doors):
         self.write("a secret of the ensemble", "secret")
         self.write("a" * 64, "backup.key")
         self.write(users(ann="secret"), "jaas")
-        (self.dir / "backups").mkdir()
+        harness.new_repository(self.dir / "backups")
         names = ["backup.key", "jaas", "node.conf", "node.key", "secret"]
         file = self.configure(self.with_tls("node.crt", 'tls-key = "node.key"\ntls-key-password = "unused"\npeer-secret = "secret"\n'
                                             'sasl-users = "jaas"\nbackup = {to = "backups", key-file = "backup.key"}'))

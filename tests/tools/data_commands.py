@@ -111,7 +111,7 @@ class Running(OneNode):
         importing = ("import", f"--server={self.server}", self.write(lines, "lines"))
         self.output_of(*importing)
         self.assertIn("2 as they were", self.output_of(*importing))
-        backups = self.dir / "backups"
+        backups = harness.new_repository(self.dir / "backups")
         self.output_of("backup", "now", f"--data={self.data}", f"--repository={backups}")
         self.client.delete("/k", recursive=True)
         _, persistent = self.client.create("/k", include_data=True)
@@ -140,7 +140,7 @@ class Running(OneNode):
             self.assertIn("stop the node first", err)
 
     def test_backups_of_a_running_node_restore_to_each_transaction(self):
-        backups = self.dir / "backups"
+        backups = harness.new_repository(self.dir / "backups")
         self.output_of("backup", "now", f"--data={self.data}", f"--repository={backups}")
         self.client.create("/later", b"")
         self.output_of("backup", "now", f"--data={self.data}", f"--repository={backups}")
@@ -170,7 +170,7 @@ class Running(OneNode):
         self.assertIn(f"removed {names[0]}", self.output_of("backup", "prune", f"--repository={backups}", "--keep=1"))
 
     def backed_up(self):
-        backups = self.dir / "backups"
+        backups = harness.new_repository(self.dir / "backups")
         return backups, self.output_of("backup", "now", f"--data={self.data}", f"--repository={backups}").split()[0]
 
     def test_a_restoration_that_is_dry_or_refused_makes_nothing(self):
@@ -198,7 +198,9 @@ class Running(OneNode):
         code, _, err = harness.run("backup", "now", f"--data={self.dir}/first", f"--repository={backups}")
         self.assertEqual(code, 1)
         self.assertIn("another ensemble", err)
+        harness.new_repository(self.dir / "later")
         self.output_of("backup", "now", f"--data={self.dir}/first", f"--repository={self.dir}/later")
+        (self.dir / "later/repository.id").unlink()
         shutil.copytree(self.dir / "later", backups, dirs_exist_ok=True)
         self.output_of(*restoring, mark, f"--into={self.dir}/beside-first")
         self.output_of(*restoring, f"--into={self.dir}/second")
@@ -212,7 +214,7 @@ class Running(OneNode):
         scratch = self.dir / "scratch"
         scratch.mkdir()
         done = subprocess.run([harness.EXECUTABLE, "backup", "now", f"--data={self.data}", "--put=kill -TERM $PPID; sleep 20",
-                               "--get=false", "--list=true", "--remove=true"],
+                               "--get=echo > %p", "--list=echo repository.id", "--remove=true"],
                               env={**os.environ, "TMPDIR": str(scratch)}, capture_output=True, check=False)
         self.assertEqual((done.returncode, list(scratch.iterdir())), (1, []))
 
@@ -225,7 +227,7 @@ class Running(OneNode):
         self.assertEqual({file.stat().st_uid for file in backups.iterdir()}, {4321})
 
     def test_a_node_starts_on_a_restored_directory_and_serves(self):
-        backups = self.dir / "backups"
+        backups = harness.new_repository(self.dir / "backups")
         self.output_of("backup", "now", f"--data={self.data}", f"--repository={backups}")
         other = self.dir / "other"
         self.output_of("restore", f"--repository={backups}", f"--into={other}/node-1/data")

@@ -191,7 +191,7 @@ class EverySubcommand(secured.SecuredTest):
             self.troupe("undelete", path, *way, *source, prints="1 created")
             self.troupe("undelete", kept, "--copy", *way, *source, prints="1 as they were")
 
-    @runs("backup now", "backup list", "backup verify", "backup prune", "backup init", "restore", "recover")
+    @runs("backup now", "backup list", "backup verify", "backup prune", "backup pin", "backup unpin", "backup init", "restore", "recover")
     def test_backups(self):
         harness.wait_until((self.repository / "proof.json").exists, "the first backup is verified")
         for node in self.ensemble.nodes:
@@ -203,6 +203,8 @@ class EverySubcommand(secured.SecuredTest):
                 self.troupe("backup list", prints=f"({last['first_zxid']}..")
                 self.troupe("backup verify", prints="is intact")
                 self.troupe("backup prune", "--keep=100")
+                self.troupe("backup pin", name, prints="pinned")
+                self.troupe("backup unpin", name, prints="unpinned")
                 self.troupe("backup init", prints="exists already")
             # Both ask every node at its peer port.
             self.troupe("restore", self.config(node), "--replace", "--dry-run", prints="let the reachable nodes copy them")

@@ -95,7 +95,7 @@ class InputLimits(SingleNodeTest):
         self.assertEqual(command.returncode, 2)
 
     def test_an_answer_without_an_end(self):
-        (self.dir / "backups").mkdir()
+        harness.new_repository(self.dir / "backups")
         self.start(f'backup = {{to = "{self.dir}/backups"}}')
         harness.wait_until((self.dir / "backups/proof.json").exists, "the first backup is verified")
         self.stop()

@@ -23,7 +23,7 @@ class OneNode(harness.CommandTest):
     def setUp(self):
         super().setUp()
         self.store = self.dir / "store"
-        self.store.mkdir()
+        harness.new_repository(self.store)
         # Without a checkpoint after a gap, the next base backup would hold the whole log and fill the gap.
         settings = {"backup": '{to = "%s", %s}' % (self.store, self.policy), "snapshot-distance": 1} if self.policy else {}
         settings["super-digest"] = '"%s"' % make_digest_acl("super", "pass").id.id
@@ -325,7 +325,7 @@ class Undelete(OneNode):
         client.start(60)
         self.addCleanup(harness.close_client, client)
         client.create("/a", b"other")
-        repository, data, server = f"--repository={self.dir}/other", f"--data={other.data(1)}", f"--server={other.connect}"
+        repository, data, server = f"--repository={harness.new_repository(self.dir / 'other')}", f"--data={other.data(1)}", f"--server={other.connect}"
         self.output_of("backup", "now", repository, data)
         for one, writes in (client, 5), (self.client, 30):
             one.delete("/a")
@@ -535,7 +535,8 @@ class NewEnsemble(OneNode):
         files = set(survivor.iterdir())
         self.assertIn("would get the tree", self.output_of(*recover, "--in-place", "--use=data", "--dry-run"))
         self.assertIn("would be set aside", self.output_of("restore", f"--repository={self.store}", f"--into={survivor}", "--replace", "--dry-run"))
-        self.assertIn("would be backed up", self.output_of("backup", "now", f"--data={self.data}", f"--repository={survivor}/new", "--dry-run"))
+        self.assertIn("would be backed up", self.output_of("backup", "now", f"--data={self.data}", f"--repository={self.store}", "--dry-run"))
+        self.assertIn("would be created", self.output_of("backup", "init", f"--repository={survivor}/new", "--dry-run"))
         self.assertEqual(set(survivor.iterdir()), files)
         for name, source, value in (("1", "data", "first"), ("2", "data", "first"), ("3", "repository", "later")):
             self.output_of(*recover, f"--use={source}", f"--into={self.dir / name}")
@@ -579,7 +580,9 @@ class NewEnsemble(OneNode):
     def test_undelete_refuses_the_history_of_a_trial_restore(self):
         self.back_up()
         self.output_of("restore", f"--repository={self.store}", f"--into={self.dir}/trial")
+        harness.new_repository(self.dir / "later")
         self.output_of("backup", "now", f"--data={self.dir}/trial", f"--repository={self.dir}/later")
+        (self.dir / "later/repository.id").unlink()
         shutil.copytree(self.dir / "later", self.store, dirs_exist_ok=True)
         self.assert_fails(("undelete", "/a", f"--repository={self.store}", *self.server), "another ensemble or timeline")
 
@@ -612,8 +615,11 @@ class Repositories(OneNode):
 
     def test_the_first_backup_comes_although_an_empty_repository_cannot_be_listed(self):
         options = [f"--{name}={command}" for name, command in self.commands().items()]
+        (self.store / "repository.id").unlink()
         self.assert_fails(("backup", "list", *options), "list: the command failed")
-        self.assertEqual(list(self.store.iterdir()), [], "a command that only reads has written")
+        self.assert_fails(("backup", "now", f"--data={self.data}", *options), "list: the command failed")
+        self.assertEqual(list(self.store.iterdir()), [], "only `backup init` may write to an empty place")
+        self.output_of("backup", "init", *options)
         self.output_of("backup", "now", f"--data={self.data}", *options)
         outage = [option for option in options if not option.startswith("--list")] + ["--list=false"]
         self.assert_fails(("backup", "now", f"--data={self.data}", *outage), "list: the command failed")

@@ -37,6 +37,10 @@ class CloudTest(S3Test):
 
 
 class Roles(CloudTest):
+    def setUp(self):
+        super().setUp()
+        self.aws.add_version("troupe/repository.id", b"0123456789abcdef\n")  # `backup init` would use up the requests that are counted.
+
     def test_a_web_identity_is_exchanged_once_and_a_refusal_is_named(self):
         token = self.write(aws_mock.IDENTITY + "\n", "token")
         self.set_environment(AWS_WEB_IDENTITY_TOKEN_FILE=token, AWS_ROLE_ARN="arn:aws:iam::1:role/backups")
@@ -113,7 +117,7 @@ class Bucket(CloudTest):
         for key in self.aws.versions:
             self.aws.add_version(key, b"garbage")
             self.aws.add_version(key, None)
-        self.assertNotIn("restorable", self.output_of("backup", "list", PLACE))
+        self.assertIn("is not a backup repository", self.error_of("backup", "list", PLACE))
         self.output_of("restore", PLACE, f"--s3-as-of={before}", f"--into={self.dir}/new")
         self.assertIn('/a "saved"', self.output_of("tree", f"--data={self.dir}/new", "--path=/a"))
         self.assertIn("read-only", self.error_of("backup", "prune", "--keep=1", PLACE, f"--s3-as-of={before}"))
@@ -132,7 +136,8 @@ class Bucket(CloudTest):
             if "generation" in request.query:
                 return 200, '{"proven": 1, "name": "generation %s", "last": "0x1"}' % request.query["generation"]
             if (request.query.get("marker"), request.query.get("generation-marker")) == ("m", "1"):
-                return 200, aws_mock.xml("ListBucketResult", version("proof.json", 2, 2021, 2023) + version("proof.json", 3, 2023, 2024))
+                return 200, aws_mock.xml("ListBucketResult", version("proof.json", 2, 2021, 2023) + version("proof.json", 3, 2023, 2024) +
+                                         version("repository.id", 4, 2020, 2030))
             return 200, aws_mock.xml("ListBucketResult", version("proof.json", 1, 2020, 2021), IsTruncated="true", NextMarker="m", NextGenerationMarker=1)
 
         self.aws.instead = google

@@ -105,6 +105,8 @@ class OverTls(S3Test):
                                   capture_output=True, text=True)
             return done.returncode, done.stderr
 
+        self.assertIn("troupe backup init", listing()[1])
+        self.output_of("backup", "init", *self.s3.options("troupe"))
         self.assertEqual(listing()[0], 0)
         indented = self.dir / "indented.pem"
         indented.write_text("".join("  " + line for line in self.s3.ca.read_text().splitlines(keepends=True)))
@@ -122,11 +124,12 @@ class ThroughRelay(S3Test):
     def setUp(self):
         super().setUp()
         self.s3 = s3_server.start(self, tls=False)
+        harness.new_repository(self.s3.bucket / "troupe")  # the server has not looked at it yet
         self.start_node()
 
     def test_a_listing_of_several_pages_is_read_to_its_end(self):
         relay = Relay(self)
-        directory = self.s3.bucket / "troupe"  # the server has not looked at it yet
+        directory = self.s3.bucket / "troupe"
         name = self.output_of("backup", "now", self.data, f"--repository={directory}").split()[0]
         for number in range(1000):
             (directory / f"0-foreign-{number}").touch()  # these come first

@@ -23,8 +23,8 @@ class SecretLeaks(SingleNodeTest):
         subprocess.run(["openssl", "pkcs12", "-export", "-in", pem, "-out", self.dir / "node.p12", "-passout", "pass:" + MARKER], check=True)
         self.write('Server { x.DigestLoginModule required user_ann="${word}"; };', "jaas")
         self.write(MARKER * 8, "peer-secret")
-        for folder in "repository", "seen":
-            (self.dir / folder).mkdir()
+        harness.new_repository(self.dir / "repository")
+        (self.dir / "seen").mkdir()
         # Each command records the arguments of its shell and of the backup process.
         commands = {"put": "cp %p $to/%f", "get": "cp $to/%f %p", "list": "ls $to", "remove": "rm -f $to/%f"}
         prelude = f"token={MARKER}; to={self.dir}/repository; cat /proc/$$/cmdline /proc/$PPID/cmdline >> {self.dir}/seen/ps"

@@ -185,7 +185,7 @@ tls-certificate = "{certificate}"
         client.create("/app/entry", b"1", makepath=True)
         acl = [make_acl("x509", "CN=ann", read=True, create=True, delete=True)]
         client.set_acls("/app", acl)
-        place = (f"--repository={self.dir}/backups", f"--data={self.dir}/data")
+        place = (f"--repository={harness.new_repository(self.dir / 'backups')}", f"--data={self.dir}/data")
         self.assertEqual(harness.run("backup", "now", *place)[0], 0)
         client.delete("/app", recursive=True)
         code, _, err = harness.run("undelete", "/app", *place, f"--server=127.0.0.1:{self.port}", f"--tls-ca={self.ours.file}",

@@ -19,7 +19,7 @@ class Permissions(ZooCfgTest):
         self.standalone(lines)
         self.ann = self.client(auth_data=[("digest", "ann:pass")])
         self.data = f"--data={self.dir}/data-{self.port}/troupe"
-        self.repository = f"--repository={self.dir}/backups"
+        self.repository = f"--repository={harness.new_repository(self.dir / 'backups')}"
 
     def publish(self):
         self.start()

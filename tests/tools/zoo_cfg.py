@@ -223,7 +223,7 @@ class ZooCfg(harness.CommandTest):
         self.assert_refused(self.translated("", "--set=tick=soon"), "'tick' must be a duration")
 
     def test_the_backup_commands_take_it_too(self):
-        (self.dir / "backups").mkdir()
+        harness.new_repository(self.dir / "backups")
         self.write("dataDir=data\nclientPort=2181\n", "zoo.cfg")
         command = "backup", "list", "--zoo-cfg=zoo.cfg"
         self.assert_refused(harness.run(*command, cwd=self.dir), "zoo.cfg: has no key `backup`")

@@ -81,6 +81,7 @@ def begin_backups(ensemble, repository):
     repository.mkdir()
     ensemble.down()
     ensemble.configure(1, {"backup": '{to = "%s", archive-every = 200ms}' % repository})
+    ensemble.tool("backup", "init", f"--repository={repository}", check=False)  # The first releases lack the command, and need none.
     ensemble.up()
     harness.wait_until((repository / "proof.json").exists, "a base backup has been tested")
 

@@ -1,50 +1,33 @@
 #include "persistence/backup/operations/maintenance.hpp"
 
 #include <algorithm>
-#include <set>
+#include <format>
 
 #include "base/text.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
-#include "persistence/backup/repository/base_names.hpp"
-#include "persistence/backup/repository/corrupted_files.hpp"
+#include "persistence/backup/repository/read_back.hpp"
 
 namespace troupe::backup {
 
 namespace {
 
-/// The names of the first base backup in each of the last `count` periods that have one. `bases`: the oldest first.
-std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std::int64_t period_ms, std::size_t count) {
-  if (period_ms == 0) return {};
-  std::map<std::int64_t, std::string> firsts;
-  for (const auto& m : bases) firsts.try_emplace(m.taken_ms / period_ms, m.name);
-  std::set<std::string> names;
-  for (auto one = firsts.rbegin(); one != firsts.rend() && names.size() < count; ++one) names.insert(one->second);
-  return names;
-}
-
-/// The log is kept from the oldest retained backup on. After a gap in it, only a later base backup makes the rest restorable.
-void retain_bases_after_gaps(const contents& all, std::vector<manifest>& expired) {
-  const auto is_expired = [&](const manifest& m) { return std::ranges::count(expired, m.name, &manifest::name) != 0; };
-  const auto intact = without_marked_files(all).bases;
-  zxid_t reached = 0;
-  for (auto base = std::ranges::find_if_not(intact, is_expired); base != intact.end(); ++base) {
-    if (is_expired(*base)) {
-      const auto next = std::find_if_not(base, intact.end(), is_expired);
-      const bool is_bridged = next != intact.end() && next->checkpoint <= std::max(reached, base->last);
-      if (is_bridged || all.end_of(*base) <= std::max(reached, base->last)) continue;
-      std::erase_if(expired, [&](const manifest& m) { return m.name == base->name; });
-    }
-    reached = std::max(reached, all.end_of(*base));
+/// `aws s3 ls` and `rclone lsf` fail on a place without files, and the exit code does not tell that from an outage. After a
+/// successful `put` the place is not empty, so a second failure is a real one.
+void make_listable(store& place) try { place.file_names(); } catch (const unreadable_file& listing) {
+  try {
+    place.put_text("troupe-repository.txt", "This is a backup repository of Troupe.\n");
+  } catch (const unreadable_file& upload) {
+    throw unreadable_file(std::format("{}; {}", listing.what(), upload.what()));
   }
 }
 
 }  // namespace
 
-void require_intact_survivor(const store& repository, const contents& all, const std::vector<manifest>& expired) {
+void require_intact_survivor(const store& repository, const contents& all, const retention_plan& plan) {
   std::string problem;
   for (auto base = all.bases.rbegin(); base != all.bases.rend(); ++base) {
-    if (std::ranges::count(expired, base->name, &manifest::name) != 0) continue;
+    if (!std::ranges::contains(plan.with_log, base->name, &manifest::name)) continue;
     try {
       return repository.open(*base).check_sum(*base, no_progress);
     } catch (const corrupted_file&) {
@@ -69,34 +52,42 @@ retention override_retention(retention configured, std::size_t keep, std::option
   return configured;
 }
 
-std::vector<manifest> expired_bases(const contents& all, const retention& rule, std::int64_t now_ms) {
-  auto old = all.every_base();
-  // Neither a corrupted backup nor a second one of the same transaction may drive out an earlier moment.
-  for (std::set<std::string> moments; moments.size() < rule.keep && !old.empty(); old.pop_back())
-    if (!all.corrupted.contains(old.back().file_name())) moments.emplace(plain_name_of(old.back().name));
-  std::erase_if(old, [&](const manifest& m) { return now_ms - m.taken_ms < rule.younger_than_ms; });
-  const auto intact = without_marked_files(all).every_base();
-  const auto retained = firsts_of_periods(intact, rule.period_ms, rule.keep);
-  std::erase_if(old, [&](const manifest& m) { return retained.contains(m.name); });
-  for (const auto& series : all.each_series()) retain_bases_after_gaps(series, old);
-  return old;
-}
-
-std::vector<manifest> prune_repository(environment& env, const retention& rule, bool dry_run) {
+retention_plan prune_repository(environment& env, const retention& rule, bool dry_run) {
   const auto all = env.repository().list();
-  auto expired = expired_bases(all, rule, env.now_ms());
-  if (!expired.empty()) require_intact_survivor(env.repository(), all, expired);
-  if (dry_run) return expired;
-  return env.repository().prune(rule.keep, rule.younger_than_ms, env.now_ms(), rule.period_ms);
+  auto plan = plan_retention(all, rule, env.now_ms());
+  if (!plan.expired.empty() || (rule.keep_log != 0 && !plan.unneeded_log.empty()))
+    require_intact_survivor(env.repository(), all, plan);
+  if (!dry_run) plan.expired = env.repository().prune(rule, env.now_ms());
+  return plan;
 }
 
-initialized_repository initialize_repository(environment& env, bool dry_run) {
-  if (const auto id = read_repository_id(env.repository())) return {*id, true};
-  if (dry_run) return {};
-  const std::uint64_t high = env.random();
-  const auto id = std::max<std::uint64_t>(high << 32 | env.random(), 1);
-  write_repository_id(env.repository(), id);
-  return {id, false};
+std::string pin_backup(store& repository, const std::string& name) {
+  const auto all = repository.list();
+  auto wanted = name.empty() && !all.bases.empty() ? all.bases.back().name : name;
+  if (!std::ranges::contains(all.every_base(), wanted, &manifest::name))
+    throw invalid_request(std::format("there is no backup{} in the repository; `troupe backup list` prints the names",
+                                      name.empty() ? "" : " '" + name + "'"));
+  repository.set_pinned(wanted, true);
+  if (repository.has(wanted + ".json")) return wanted;
+  repository.set_pinned(wanted, false);
+  throw invalid_request(std::format("retention has just removed the backup {}; pin a later one", wanted));
+}
+
+void unpin_backup(store& repository, const std::string& name) {
+  if (!repository.list_readable().pinned.contains(name))
+    throw invalid_request(std::format("the backup '{}' is not pinned; `troupe backup list` shows which are", name));
+  repository.set_pinned(name, false);
+}
+
+std::uint64_t initialize_repository(store& place, std::uint64_t new_id) {
+  make_listable(place);
+  // A listing that lags or is cut short must not lead to a second id.
+  place.file_names_with(repository_id_name);
+  if (const auto id = read_repository_id(place)) return *id;
+  write_repository_id(place, new_id);
+  if (!std::ranges::contains(place.file_names_with(repository_id_name), repository_id_name))
+    refuse_upload(repository_id_name);
+  return new_id;
 }
 
 }  // namespace troupe::backup

@@ -75,6 +75,8 @@ void require_known_repository(environment& env, const std::filesystem::path& dat
   const auto recorded = recorded_at_location(env, data);
   if (recorded.repository_id != 0)
     require_presence(in.list(), read_repository_id(in), recorded.repository_id, recorded.base_name);
+  else if (!is_repository(in.file_names()))
+    refuse_non_repository();
 }
 
 void warn_of_gaps(environment& env, const contents& all, zxid_t first) {

@@ -10,7 +10,7 @@ namespace troupe::backup {
 /// Warns, and returns an empty record, if the record cannot be read.
 archive_state recorded_backups(environment&, const std::filesystem::path& data);
 
-/// Throws persistence::storage_error if the node knows a repository at this location, and it is not there.
+/// Throws persistence::storage_error if the location has no repository, or has lost the one that the node knows.
 void require_known_repository(environment&, const std::filesystem::path& data);
 
 /// Warns of unreadable files. Throws as above, and also if the newest manifest is unreadable, unless `older_will_do`.

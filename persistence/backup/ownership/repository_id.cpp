@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
+#include "persistence/backup/repository/base_names.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::backup {
@@ -37,6 +38,19 @@ void require_repository_id(const store& from, std::uint64_t id) try {
                                                            "; check that the right file system is mounted");
 } catch (const frozen_file& e) {
   throw frozen_repository_id(e.what());
+}
+
+bool is_repository(const std::vector<std::string>& names) {
+  return std::ranges::any_of(names, [](const std::string& name) {
+    return name == repository_id_name || is_backup_name(name, ".json") || is_backup_name(name, ".backup") ||
+           parse_log_name(name);
+  });
+}
+
+void refuse_non_repository() {
+  throw backup_error(problem_kind::repository_missing,
+                     "the given location is not a backup repository: it has no backup and no repository.id. Check its "
+                     "name and its mount. To create a new repository there, run `troupe backup init`");
 }
 
 void require_presence(const contents& all, std::optional<std::uint64_t> found, std::uint64_t known,

@@ -208,7 +208,7 @@ class command_target : public target {
 
   std::vector<std::string> list() const override {
     read_ahead({});
-    std::istringstream lines(run_list());
+    std::istringstream lines(run("list", options_.commands.list, "", ""));
     std::vector<std::string> out;
     for (std::string line; std::getline(lines, line);) {
       while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
@@ -234,35 +234,6 @@ class command_target : public target {
     return out;
   }
 
-  /// `aws s3 ls` and `rclone lsf` fail on a place without files, and the exit code does not tell that from an outage. After a
-  /// successful `put` the place is not empty, so a second failure is a real one.
-  std::string run_list() const {
-    if (!has_listed_ && !options_.read_only) {
-      try {
-        auto names = run("list", options_.commands.list, "", "");
-        has_listed_ = true;
-        return names;
-      } catch (const storage_error& e) {
-        if (options_.cancelled()) throw;
-        put_marker(e.what());
-      }
-    }
-    auto names = run("list", options_.commands.list, "", "");
-    has_listed_ = true;
-    return names;
-  }
-
-  void put_marker(const std::string& why) const {
-    const fetched marker(unique_file_in(scratch(), "marker"), true);
-    persistence::write_at(persistence::open_file(marker.file(), O_WRONLY | O_CREAT | O_EXCL), marker.file(),
-                          "This is a backup repository of Troupe.\n", 0);
-    try {
-      run("put", options_.commands.put, "troupe-repository.txt", marker.file().filename());
-    } catch (const storage_error& e) {
-      throw storage_error(why + "; " + e.what());
-    }
-  }
-
   /// Runs a command while no other one runs, and returns what it printed.
   std::string run(const char* what, const std::string& command, const std::string& name, const fs::path& local) const {
     downloads_.pause();
@@ -276,7 +247,6 @@ class command_target : public target {
            [this](const std::string& name) { return std::make_unique<command_download>(options_, scratch(), name); },
        .get_alone = [this](const std::string& name) { return get_alone(name); },
        .bytes_of = [](const std::string&) { return 0; }}};
-  mutable bool has_listed_ = false;
 };
 
 }  // namespace

@@ -58,6 +58,12 @@ zxid_t next_log_file(const contents& all, zxid_t end) {
   return first;
 }
 
+/// The log may be retained only for the newest base backups. Its first file then often begins before the oldest of them, without
+/// having been cut off from an earlier one.
+bool lies_before_log(const contents& all, const gap& between) {
+  return std::ranges::all_of(all.log, [&](const log_piece& file) { return file.last > between.resumes; });
+}
+
 bool begins_timeline(const contents& all, const std::vector<zxid_t>& ends, const gap& between) {
   const auto& before = *(all.bases.begin() + (std::ranges::find(ends, between.after) - ends.begin()));
   const auto& after = *std::ranges::find(all.bases, between.resumes, &manifest::checkpoint);
@@ -99,6 +105,7 @@ coverage coverage_of(const contents& all, zxid_t known_archived) {
     next.after = out.ranges[i].last;
     next.resumes = i + 1 < out.ranges.size() ? out.ranges[i + 1].first : 0;
     next.until = next_log_file(all, next.after);
+    if (next.resumes != 0 && lies_before_log(all, next)) next.until = next.resumes;
     if (next.resumes != 0 && (next.until == 0 || next.until > next.resumes)) next.until = next.resumes;
     if (next.until == 0 && known_archived > next.after) next.until = known_archived;
     if (next.until == 0) continue;

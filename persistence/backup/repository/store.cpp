@@ -11,10 +11,10 @@
 #include <set>
 #include <stdexcept>
 
-#include "persistence/backup/operations/maintenance.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/base_names.hpp"
 #include "persistence/backup/repository/read_back.hpp"
+#include "persistence/backup/repository/retention.hpp"
 #include "persistence/backup/repository/sha256.hpp"
 #include "persistence/backup/repository/taking.hpp"
 #include "persistence/store/new_file.hpp"
@@ -31,6 +31,7 @@ constexpr std::size_t read_gently = std::size_t{64} << 10;
 constexpr std::size_t longest_text = 64 << 10;
 constexpr auto test_record_name = "proof.json";
 constexpr auto corruption_suffix = ".corrupted";
+constexpr auto pin_suffix = ".pinned";
 
 /// A failure of `access` says nothing about the content of the file.
 template <class Access>
@@ -95,26 +96,6 @@ std::vector<std::string> orphaned_manifests(const std::vector<std::string>& name
            std::ranges::count(names, fs::path(name).replace_extension(".backup").string()) != 0;
   });
   return found;
-}
-
-std::vector<log_piece> unneeded_log(const contents& all, const std::vector<manifest>& expired) {
-  // A manifest that could not be fetched may belong to an intact backup, which still needs its log. Without a certain answer,
-  // the log waits for the next pruning.
-  if (all.bases.empty() || !all.unreadable.empty()) return {};
-  std::map<series_id, zxid_t> needed_after{{all.series, all.bases.back().last}};
-  for (const auto& base : all.every_base()) {
-    if (std::ranges::count(expired, base.name, &manifest::name) != 0) continue;
-    auto& first = needed_after.try_emplace(series_of(base.name), base.last).first->second;
-    first = std::min(first, base.last);
-  }
-  auto files = all.other_log;
-  files.insert(files.end(), all.log.begin(), all.log.end());
-  std::erase_if(files, [&](const log_piece& piece) {
-    const auto needed = needed_after.find(piece.series);
-    // The first base backup of a later series may be in progress.
-    return needed == needed_after.end() ? piece.series > all.series : piece.last > needed->second;
-  });
-  return files;
 }
 
 }  // namespace
@@ -363,6 +344,7 @@ contents store::read_manifests(const std::vector<std::string>& names) {
   contents out;
   const std::set<std::string> there(names.begin(), names.end());
   out.series = current_series(names);
+  out.is_repository = is_repository(names);
   out.has_id = there.contains(repository_id_name);
   out.has_test_record = there.contains(test_record_name);
   for (const auto& name : there) {
@@ -375,6 +357,7 @@ contents store::read_manifests(const std::vector<std::string>& names) {
     if (is_backup_name(name, ".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
       out.unfinished.push_back(name);
     if (is_backup_name(name, ".claim")) out.claims.push_back(name);
+    if (is_backup_name(name, pin_suffix)) out.pinned.insert(name.substr(0, name.rfind('.')));
     if (!is_backup_name(name, ".json")) continue;
     try {
       auto at = known_.find(name);
@@ -592,10 +575,20 @@ void store::store_test_record(const test_record& p) { put_text(test_record_name,
 
 // ---- removing
 
-std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
-                                   std::int64_t period_ms) {
+void store::set_pinned(const std::string& base_name, bool pinned) {
+  if (pinned)
+    put_text(base_name + pin_suffix, "Retention does not remove the backup " + base_name + ".\n");
+  else
+    remove_file(base_name + pin_suffix);
+  // Only a pin that the listing shows has any effect.
+  if (!pinned || std::ranges::contains(file_names_with(base_name + pin_suffix), base_name + pin_suffix)) return;
+  refuse_upload(base_name + pin_suffix);
+}
+
+std::vector<manifest> store::prune(const retention& rule, std::int64_t now_ms) {
   const auto all = list();
-  auto old = expired_bases(all, {keep, younger_than_ms, period_ms}, now_ms);
+  const auto plan = plan_retention(all, rule, now_ms);
+  const auto& old = plan.expired;
   for (const auto& m : old) {
     remove_file(described_by(m));  // first: without it there is no backup
     remove_file(m.file_name());
@@ -603,7 +596,7 @@ std::vector<manifest> store::prune(std::size_t keep, std::int64_t younger_than_m
   }
   if (!old.empty() && !all.problems.empty())
     for (const auto& name : orphaned_manifests(file_names(), old.back())) remove_file(name);
-  for (const auto& piece : unneeded_log(all, old)) remove(piece);
+  for (const auto& piece : plan.unneeded_log) remove(piece);
   // One that stands behind the newest may be on its way.
   for (const auto& name : all.unfinished) {
     if (all.bases.empty() || name >= all.bases.back().name) continue;

@@ -23,6 +23,8 @@ namespace troupe::backup {
 using persistence::no_progress;
 using persistence::progress;
 
+struct retention;
+
 /// Slows down the work beside a node that serves.
 class throttle {
  public:
@@ -41,6 +43,8 @@ struct contents {
   /// The problems of those manifests that may be intact, by file name.
   std::map<std::string, std::string> unreadable;
   std::set<std::string> corrupted;  ///< the names of files that are marked so (corrupted_files.hpp)
+  std::set<std::string> pinned;     ///< the names of the base backups that retention leaves alone
+  bool is_repository = false;       ///< see repository_id.hpp
   bool has_id = false;
   bool has_test_record = false;
   series_id series = 0;  ///< of `bases` and `log`
@@ -144,11 +148,9 @@ class store {
   void share_with_node(const std::filesystem::path& data) { target_->share_with_node(data); }
   protection_verdict test_protection() { return target_->test_protection(); }
 
-  /// Removes all base backups but the newest `keep` and, beside them, those younger than so long; and the log that only they
-  /// needed. With a `period_ms`, the first of each of the last `keep` such periods that have any stays, too: backups that are taken
-  /// out of turn must not drive out those of the days before. Returns the removed.
-  std::vector<manifest> prune(std::size_t keep, std::int64_t younger_than_ms, std::int64_t now_ms,
-                              std::int64_t period_ms = 0);
+  /// Removes what the rule does not retain (retention.hpp), and what failed writers have left. Returns the removed base backups.
+  std::vector<manifest> prune(const retention&, std::int64_t now_ms);
+  void set_pinned(const std::string& base_name, bool pinned);
   /// Of the key that new files are encrypted with; empty: none.
   std::string key_id() const { return secret_ ? secret_->id() : ""; }
   bool can_read(const manifest&) const;

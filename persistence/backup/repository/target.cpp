@@ -42,7 +42,7 @@ class directory_target : public target {
     std::error_code error;
     if (fs::is_directory(directory_, error)) return;
     throw storage_error(directory_.string() + ": " + (error ? error.message() : "is not a directory") +
-                        "; create or mount the backup repository");
+                        "; create or mount the backup repository (`troupe backup init` creates a new one)");
   }
 
   const fs::path& scratch() const override { return scratch_.path(); }
@@ -149,6 +149,21 @@ fs::path scratch_directory(const target_options& options) {
 bool is_repository_file(std::string_view name) {
   if (name == "proof.json" || name == lease_name || parse_log_name(name)) return true;
   return is_backup_name(name, ".backup") || is_backup_name(name, ".json") || is_backup_name(name, ".claim");
+}
+
+void create_repository_directory(const fs::path& directory, const fs::path& node_data) {
+  std::error_code error;
+  if (!fs::create_directory(directory, error)) {
+    if (error == std::errc::no_such_file_or_directory)
+      throw storage_error(directory.string() + ": the parent directory is missing; create or mount it");
+    if (error) fail_file(directory, "create", error.value());
+    return;
+  }
+  struct stat owner{};
+  if (::geteuid() != 0) return;
+  if (::stat(node_data.c_str(), &owner) != 0 && ::stat((directory / "..").c_str(), &owner) != 0) return;
+  // Some file systems have no owners.
+  [[maybe_unused]] const int ignored = ::lchown(directory.c_str(), owner.st_uid, owner.st_gid);
 }
 
 std::unique_ptr<target> open_directory(const target_options& o) { return std::make_unique<directory_target>(o); }

@@ -82,7 +82,6 @@ struct target_options {
   /// The parent of target::scratch(). Empty: `directory`, or else the system's directory for temporary files.
   std::filesystem::path scratch;
   std::int64_t patience_ms = std::int64_t{60} * 60 * 1000;  ///< a command that takes longer is ended
-  bool read_only = false;  ///< the caller only reads, so an empty repository is not initialized
   /// Asked while a command runs: true ends it.
   std::function<bool()> cancelled = [] { return false; };
 };
@@ -93,13 +92,16 @@ std::filesystem::path scratch_directory(const target_options& options);
 /// True for the names of base backups, manifests, log files and the record of the last restore test.
 bool is_repository_file(std::string_view name);
 
+/// Does nothing if the directory exists. Its parent must exist, because that is usually the mount point. What root creates goes to the
+/// owner of the node's data directory, or else to the owner of the parent. Throws persistence::storage_error.
+void create_repository_directory(const std::filesystem::path& directory, const std::filesystem::path& node_data);
+
 /// A directory, which must be there. What root puts there stays readable for the nodes.
 std::unique_ptr<target> open_directory(const target_options&);
 
 /// Each command is run by /bin/sh: %f is a file's name, %p the path of a local file, relative to the directory that the
 /// command is run in, %% a percent sign. `put` copies %p to %f, `get` %f to %p, `list` prints a name a line, `remove` removes
-/// %f. Exit code 0: done. Many tools fail to list a place that is still empty: if the first `list` fails, a marker file is put and
-/// `list` runs again.
+/// %f. Exit code 0: done.
 std::unique_ptr<target> open_commands(const target_options&);
 
 /// Throws std::invalid_argument if the URL, the endpoint or the region is malformed.

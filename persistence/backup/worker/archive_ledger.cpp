@@ -33,7 +33,8 @@ zxid_t archive_resume_point(const contents& all, zxid_t retained_after) {
 
 }  // namespace
 
-archive_ledger::archive_ledger(const policy& when, archive_state known) : when_(when), state_(std::move(known)) {
+archive_ledger::archive_ledger(const policy& when, const retention& retained, archive_state known)
+    : when_(when), retained_(retained), state_(std::move(known)) {
   now_.base_ms = state_.base_ms;
   now_.archived = state_.log_end;
   now_.verified_ms = state_.verified_ms;
@@ -151,7 +152,10 @@ void archive_ledger::set_listing(contents all) {
   listing_ = std::move(all);
   const auto covered = intact_coverage_of(listing_);
   state_.catalog = catalog_of(listing_, covered, state_);
-  const auto& gaps = covered.gaps;
+  // Retention itself leaves gaps between the backups that do not keep their log.
+  const auto horizon = plan_retention(listing_, retained_, now_.now_ms).log_horizon(listing_.series).value_or(0);
+  auto gaps = covered.gaps;
+  std::erase_if(gaps, [&](const gap& one) { return one.after < horizon; });
   state_.gaps = static_cast<std::uint32_t>(
       std::count_if(gaps.begin(), gaps.end(), [](const gap& one) { return !one.new_timeline; }));
   const manifest none;

@@ -12,7 +12,7 @@ namespace troupe::backup {
 
 class archive_ledger {
  public:
-  archive_ledger(const policy&, archive_state known);
+  archive_ledger(const policy&, const retention&, archive_state known);
 
   void set_time(std::int64_t now_ms);
   void on_order(const work_order&);
@@ -48,6 +48,7 @@ class archive_ledger {
   const manifest* newest_base() const;
 
   policy when_;
+  retention retained_;
   situation now_;
   archive_state state_;  ///< but for the fields that `state` takes from `now_`
   contents listing_;

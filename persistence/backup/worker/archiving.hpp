@@ -15,8 +15,8 @@ class log_archiving final : public task {
     zxid_t committed = 0;
     std::size_t max_bytes = 0;
     series_id series = 0;
-    std::string
-        base_name{};  ///< only for a worker that has not listed the repository: the backup that the file continues
+    /// Only for a worker that has not listed the repository: the backup that the file continues.
+    std::string base_name{};
   };
   struct result {
     std::optional<log_piece> file{};  ///< nothing: the node's log has no such transaction

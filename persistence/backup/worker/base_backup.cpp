@@ -53,10 +53,9 @@ bool pruning::step(task_host& host) {
     const auto all = repository.list();
     if (all.bases.empty()) return true;
     if (request_.downloads) require_disk_space(host, all.bases.back().bytes, "checking the retained backup");
-    require_intact_survivor(repository, all, expired_bases(all, rule, host.now_ms()));
+    require_intact_survivor(repository, all, plan_retention(all, rule, host.now_ms()));
   }
-  for (const auto& old : repository.prune(rule.keep, rule.younger_than_ms, host.now_ms(), rule.period_ms))
-    log(severity::info, "removed the backup " + old.name);
+  for (const auto& old : repository.prune(rule, host.now_ms())) log(severity::info, "removed the backup " + old.name);
   return true;
 }
 

@@ -52,6 +52,7 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
       std::ranges::count(all.every_base(), known.base_name, &manifest::name) == 0)
     all = repository.list_with(known.base_name + ".json");
   if (known_id != 0) require_presence(all, id, known_id, known.base_name);
+  if (!all.is_repository) refuse_non_repository();
   if (request_.may_write)
     for (const auto& problem : all.problems) log(severity::warning, problem);
 

@@ -39,7 +39,7 @@ std::string trimmed_log_warning(const archive_state& state) {
 worker::worker(node_files node, const worker_settings& settings, const archive_state& known)
     : node_(std::move(node)),
       settings_(settings),
-      ledger_(settings.when, known),
+      ledger_(settings.when, retention_rule(), known),
       failures_(known.failures),
       problem_{known.cause, known.problem},
       reported_(known) {
@@ -147,9 +147,13 @@ void worker::schedule_work() {
 void worker::schedule_overdue_pruning() {
   if (!may_write() || pruning_wanted_ || now().corrupted || ledger_.state().base_name.empty()) return;
   if (last_expired_ && problem_.text.empty()) return;
-  const auto expired = expired_bases(ledger_.listing(), retention_rule(), now().now_ms);
-  const auto newest = expired.empty() ? "" : expired.back().name;
-  pruning_is_overdue_ = !expired.empty() && last_expired_ != newest;
+  const auto plan = plan_retention(ledger_.listing(), retention_rule(), now().now_ms);
+  std::string newest;
+  if (!plan.expired.empty())
+    newest = plan.expired.back().name;
+  else if (settings_.keep_log != 0 && !plan.unneeded_log.empty())
+    newest = "the log before " + plan.with_log.front().name;
+  pruning_is_overdue_ = !newest.empty() && last_expired_ != newest;
   pruning_wanted_ = pruning_is_overdue_;
   last_expired_ = newest;
 }

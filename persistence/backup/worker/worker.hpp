@@ -15,6 +15,7 @@ struct worker_settings {
   policy when;
   std::size_t keep = 7;  ///< base backups
   std::int64_t keep_for_ms = 0;
+  std::size_t keep_log = 0;                        ///< as in `retention`
   std::size_t piece_bytes = std::size_t{8} << 20;  ///< of the log in one file
   std::size_t pieces_to_merge = 100;
   std::size_t merged_bytes = std::size_t{16} << 20;  ///< fewer files are merged once they have this size
@@ -72,7 +73,9 @@ class worker {
   bool is_idle() const;
   bool may_write() const { return !order_.node_stopped; }
 
-  retention retention_rule() const { return {settings_.keep, settings_.keep_for_ms, settings_.when.period_ms()}; }
+  retention retention_rule() const {
+    return {settings_.keep, settings_.keep_for_ms, settings_.when.period_ms(), settings_.keep_log};
+  }
 
   void schedule_overdue_pruning();
   void schedule_work();
@@ -108,7 +111,7 @@ class worker {
   bool listing_wanted_ = false;
   bool pruning_wanted_ = false;
   bool pruning_is_overdue_ = false;          ///< it does not follow a base backup
-  std::optional<std::string> last_expired_;  ///< the newest expired backup when retention was last reviewed
+  std::optional<std::string> last_expired_;  ///< what retention was to remove at its last review
   bool holds_lease_ = false;
   bool ended_ = false;
   bool needs_last_listing_ = false;  ///< the node has stopped, and the record of its ensemble does not suffice

@@ -108,6 +108,7 @@ TEST_CASE_FIXTURE(kept_node, "backups go on without a gap when the history gets 
 }
 
 TEST_CASE_FIXTURE(two_ensembles, "backups by hand go on after an earlier release has added one without an id") {
+  remove_repository_id();
   const auto identity = kept.take(data.path, last(), now_ms).history;
   std::filesystem::remove(data.path / persistence::history_file);
   create();

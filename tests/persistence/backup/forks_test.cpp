@@ -83,9 +83,9 @@ TEST_CASE_FIXTURE(original_and_copy,
   CHECK(timelines_of(kept.list()).size() == 2);
   CHECK(verify_all(env, {}, no_progress, [] { return false; }).intact.size() == 2);
 
-  kept.prune(2, 0, now_ms);
+  kept.prune({.keep = 2}, now_ms);
   CHECK(restores(*this, "original"));
-  kept.prune(1, 0, now_ms);
+  kept.prune({.keep = 1}, now_ms);
   CHECK(kept.list().other_log.empty());
   CHECK(restores(copy));
 }

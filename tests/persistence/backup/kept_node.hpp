@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 
+#include "persistence/backup/operations/maintenance.hpp"
 #include "persistence/directory/storage.hpp"
 #include "persistence/store/file_io.hpp"
 #include "schema/flat_message.hpp"
@@ -15,7 +16,7 @@ namespace troupe::backup {
 /// of the files, and since LMDB 0.9.31 destroys their mutexes when it closes. This lock shows it that there is another user.
 inline unique_fd share_lmdb_files(const std::filesystem::path& directory) {
   unique_fd file(::open((directory / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC));
-  struct flock first_byte {};
+  struct flock first_byte{};
   first_byte.l_type = F_RDLCK;
   first_byte.l_len = 1;
   REQUIRE(::fcntl(file.get(), F_OFD_SETLK, &first_byte) == 0);
@@ -45,6 +46,7 @@ struct kept_node {
 
   /// With a checkpoint of several parts, and a record behind it.
   kept_node() {
+    initialize_repository(kept, persistence::system_medium().fresh_id());
     persistence::establish(*node.log, 1);
     for (int i = 0; i < 10; ++i) create();
     node.state->write(node.database->take_delta());
@@ -113,6 +115,9 @@ struct kept_node {
                         begin + "ls $store", begin + "rm -f $store/%f"};
     return {open_target(options), {}};
   }
+
+  /// As in a repository that `backup now` of an earlier release has created.
+  void remove_repository_id() { kept.remove_file(repository_id_name); }
 
   void cut_off(const std::string& name) const { std::filesystem::resize_file(backups.path / name, 20); }
 };

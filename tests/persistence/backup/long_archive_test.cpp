@@ -159,7 +159,7 @@ TEST_CASE_FIXTURE(long_archive, "one failed download fails only one backup of ve
 TEST_CASE_FIXTURE(long_archive, "pruning during verify --all fails no backup") {
   add_bases(4, 3);
   requests.before_get = [&](const std::string& name) {
-    if (name == bases.back().file_name()) kept.prune(2, 0, now_ms);
+    if (name == bases.back().file_name()) kept.prune({.keep = 2}, now_ms);
   };
   const auto result = verify_every_base();
   CHECK(result.failures.empty());

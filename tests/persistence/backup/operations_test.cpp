@@ -244,7 +244,7 @@ TEST_CASE_FIXTURE(operated_node, "a backup by hand waits for the commit point, a
   persistence::write_origin(data.path, {}, persistence::system_medium());
   env.while_sleeping = [&] { persistence::commit_point_writer(data.path).write(last()); };
   CHECK(manual_backup(env, {data.path}).plan().committed == last());
-  CHECK(kept.file_names().empty());
+  CHECK(std::ranges::none_of(kept.file_names(), is_repository_file));
 }
 
 TEST_CASE_FIXTURE(operated_node, "a lost end of the archive is noticed") {
@@ -312,6 +312,7 @@ TEST_CASE_FIXTURE(operated_node, "the plan of a restore tells present, absent an
 }
 
 TEST_CASE_FIXTURE(operated_node, "no operation takes an empty mount point for the repository that the node remembers") {
+  remove_repository_id();
   copy_to_survivor();
   env.record_repository(survivor.path, 7, env.repository_location());
   env.records[survivor.path].base_name = "earlier";
@@ -320,8 +321,10 @@ TEST_CASE_FIXTURE(operated_node, "no operation takes an empty mount point for th
   CHECK_THROWS_WITH(point_for({.configured_data = survivor.path}), advice);
   CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), advice);
   ++env.records[survivor.path].location;
-  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("remembers the backup"));
+  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("is not a backup repository"));
   CHECK(surveyed(recovery_choice::data).plan().repository.id == 7);
+  initialize_repository(kept, 8);
+  CHECK_THROWS_WITH(surveyed(recovery_choice::undecided).plan(), Contains("remembers the backup"));
 }
 
 TEST_CASE_FIXTURE(operated_node, "a recovery knows what each source loses, also after an earlier recovery") {
@@ -361,7 +364,7 @@ TEST_CASE_FIXTURE(operated_node, "two writers that back up the same transaction 
   for (const auto& base : all.bases) CHECK(verify(kept, all, base).last == last());
   create();
   kept.take(data.path, last(), now_ms);
-  kept.prune(1, 0, now_ms);
+  kept.prune({.keep = 1}, now_ms);
   CHECK(std::ranges::count_if(kept.file_names(), is_repository_file) == 2);
 }
 
@@ -403,7 +406,7 @@ TEST_CASE_FIXTURE(operated_node,
     operation.survey();
     operation.execute(operation.plan());
   }
-  kept.prune(1, 0, now_ms);
+  kept.prune({.keep = 1}, now_ms);
   const write_request request{fresh.path, node_log(fresh.path).last()};
   CHECK(admit(kept, kept.list(), 7, request).new_timeline);
   CHECK_THROWS_WITH(admit(kept, kept.list(), 8, request), Contains("another ensemble"));

@@ -66,7 +66,7 @@ TEST_CASE_FIXTURE(kept_node, "files with foreign names in the backup repository 
   for (const auto& name : foreign) std::ofstream(backups.path / name) << "foreign";
   std::ofstream(backups.path / interrupted) << "incomplete";
   CHECK(kept.list().problems.empty());
-  kept.prune(1, 0, now_ms, 0);
+  kept.prune({.keep = 1}, now_ms);
   for (const auto& name : foreign) CHECK(std::filesystem::exists(backups.path / name));
   CHECK_FALSE(std::filesystem::exists(backups.path / interrupted));
 }
@@ -488,12 +488,13 @@ TEST_CASE_FIXTURE(kept_node, "an empty directory in the place of the known repos
     write_repository_id(empty, 7);
     CHECK(take_over(empty).repository_id == 7);
   }
-  SUBCASE("unless the configuration names another location") {
+  SUBCASE("also if the configuration names another location") {
     ++settings.location;
-    CHECK(take_over(empty).restorable());
+    CHECK_THROWS_WITH(take_over(empty), doctest::Contains("troupe backup init"));
+    CHECK(std::filesystem::is_empty(mount_point.path));
   }
   SUBCASE("while a repository that has lost only its id gets it back") {
-    std::filesystem::remove(backups.path / repository_id_name);
+    remove_repository_id();
     take_over(kept);
     CHECK(read_repository_id(kept) == first.state().repository_id);
   }
@@ -621,7 +622,7 @@ TEST_CASE_FIXTURE(kept_node,
   CHECK(k.state().gaps == 1);
   CHECK(k.state().catalog.ranges.at(0).last == file.after);
   CHECK(intact_coverage_of(kept.list()).ranges.at(0).last == file.after);
-  kept.prune(1, 0, now_ms);
+  kept.prune({.keep = 1}, now_ms);
   CHECK(kept.list().corrupted.empty());
 }
 
@@ -646,11 +647,11 @@ TEST_CASE_FIXTURE(kept_node, "a restore test removes the marks of intact files b
 TEST_CASE_FIXTURE(kept_node, "a corrupted base backup does not count for retention") {
   fill_store();
   kept.mark_corrupted(kept.take(data.path, last(), now_ms).file_name(), true);
-  CHECK(kept.prune(1, 0, now_ms).empty());
+  CHECK(kept.prune({.keep = 1}, now_ms).empty());
   CHECK(kept.list().log.size() == 2);
   create();
   kept.take(data.path, last(), now_ms);
-  CHECK(kept.prune(1, 0, now_ms).size() == 2);
+  CHECK(kept.prune({.keep = 1}, now_ms).size() == 2);
 }
 
 TEST_CASE_FIXTURE(kept_node, "the reported problem has neither the login nor the path of a URL") {

@@ -1,4 +1,4 @@
-/// `troupe backup now|list|verify|prune`.
+/// `troupe backup init|now|list|verify|prune|pin|unpin`.
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,7 +16,6 @@
 #include "persistence/backup/operations/manual_restore_test.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
-#include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/worker/plan.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/pause.hpp"
@@ -66,7 +65,7 @@ node_source reported_configuration(const status::deployment& node) {
   const auto file = std::filesystem::canonical(node.config_file, failed);
   bool is_trusted = !failed;
   for (auto part = file; is_trusted && part.has_relative_path(); part = part.parent_path()) {
-    struct stat found {};
+    struct stat found{};
     is_trusted = ::lstat(part.c_str(), &found) == 0 && (found.st_uid == 0 || found.st_uid == ::geteuid()) &&
                  ((found.st_mode & S_IWOTH) == 0 || (S_ISDIR(found.st_mode) && (found.st_mode & S_ISVTX) != 0));
   }
@@ -102,7 +101,7 @@ void require_writable_repository(const backup_options& o) {
   if (config.s3_as_of_ms != 0)
     throw std::runtime_error("the repository is read-only with --s3-as-of; leave that option out");
   if (!o.dry_run || config.to.empty() || config.in_s3()) return;
-  // A missing directory would be created in its nearest ancestor.
+  // `backup init` would create a missing directory.
   for (auto path = std::filesystem::absolute(config.to); ::access(path.c_str(), W_OK) != 0; path = path.parent_path())
     if (const int error = errno; error != ENOENT) persistence::fail_file(config.to, "write", error);
 }
@@ -162,18 +161,7 @@ int take_now(backup_options& o) {
     throw usage_error("backup now: --data=DATA-DIR is missing; name the data directory of a running or stopped node");
   persistence::require_data(data);
   take_free_process_id(data);
-  auto opened = o.place;
-  std::optional<backup::private_directory> empty_stand_in;
-  std::error_code failed;
-  if (!opened.config.to.empty() && !opened.config.in_s3() && !std::filesystem::exists(opened.config.to, failed) &&
-      !failed) {
-    if (o.dry_run)
-      opened.config.to = empty_stand_in.emplace(backup::scratch_directory({})).path();
-    else
-      std::filesystem::create_directories(opened.config.to, failed);
-  }
-  if (failed) persistence::fail_file(o.place.config.to, "create", failed.value());
-  auto to = open_store(opened, o.dry_run);
+  auto to = open_store(o.place);
   to.share_with_node(data);
   command_environment env(o.place, to);
   const auto is_current = has_other_voters(data) ? node_serves_soon(env, data) : std::optional(true);
@@ -249,32 +237,54 @@ bool has_only_first_backup(const backup::contents& all) {
 int prune(const backup_options& o) {
   const auto& c = o.place.config;
   const backup::policy when{.every_ms = c.every_ms, .every_transactions = c.every_transactions};
-  const backup::retention configured{o.place.source.empty() ? 0 : c.keep, c.keep_for_ms, when.period_ms()};
+  const backup::retention configured{o.place.source.empty() ? 0 : c.keep, c.keep_for_ms, when.period_ms(), c.keep_log};
   const auto rule = backup::override_retention(
       configured, o.keep,
       o.keep_days < 0 ? std::nullopt : std::optional(std::min(o.keep_days, INT64_MAX / ms_per_day) * ms_per_day));
-  auto repository = open_store(o.place, o.dry_run);
+  auto repository = open_store(o.place);
   command_environment env(o.place, repository);
   require_own_repository(env, o.place.configured_data());
-  const auto expired = backup::prune_repository(env, rule, o.dry_run);
-  if (expired.empty() && o.keep == 1 && has_only_first_backup(repository.list()))
+  const auto plan = backup::prune_repository(env, rule, o.dry_run);
+  if (plan.expired.empty() && o.keep == 1 && has_only_first_backup(repository.list()))
     complain(
         "nothing can be removed, because the only base backup needs the whole log archive. To free that space, run "
         "`troupe backup now`, and then repeat this command with --keep-days=0. The new backup needs free space. If the "
         "repository shares a disk with a node, `troupe status` offers these commands only if the backup fits");
-  for (const auto& base : expired) std::cout << (o.dry_run ? "would remove " : "removed ") << base.name << "\n";
+  const auto* verb = o.dry_run ? "would remove " : "removed ";
+  for (const auto& base : plan.expired) std::cout << verb << base.name << "\n";
+  if (rule.keep_log != 0 && !plan.unneeded_log.empty())
+    std::cout << verb << "the log archive before " << plan.with_log.front().name << "\n";
   warn_of_retention(o.place);
   return 0;
 }
 
+int set_pin(const backup_options& o, bool pinned) {
+  command_environment env(o.place);
+  backup::require_known_repository(env, o.place.configured_data());
+  if (pinned) {
+    const auto name = backup::pin_backup(env.repository(), o.name);
+    std::cout << "pinned " << name << "\n";
+  } else {
+    backup::unpin_backup(env.repository(), o.name);
+    std::cout << "unpinned " << o.name << "\n";
+  }
+  return std::cout.flush() ? 0 : 1;
+}
+
 int init_repository(const backup_options& o) {
-  auto repository = open_store(o.place, o.dry_run);
-  command_environment env(o.place, repository);
-  const auto [id, existed] = backup::initialize_repository(env, o.dry_run);
-  if (id == 0)
-    std::cout << "a repository would be created; nothing was changed\n";
+  const auto& config = o.place.config;
+  if (config.in_directory() && !o.dry_run) backup::create_repository_directory(config.to, o.place.configured_data());
+  const auto new_id = persistence::system_medium().fresh_id();
+  std::optional<std::uint64_t> id;
+  if (!config.in_directory() || std::filesystem::exists(config.to)) {
+    auto repository = open_store(o.place);
+    id = o.dry_run ? backup::read_repository_id(repository) : backup::initialize_repository(repository, new_id);
+  }
+  if (id)
+    std::cout << "repository " << backup::repository_id_text(*id)
+              << (id == new_id ? " created\n" : " exists already\n");
   else
-    std::cout << "repository " << backup::repository_id_text(id) << (existed ? " exists already\n" : " created\n");
+    std::cout << "a repository would be created; nothing was changed\n";
   return std::cout.flush() ? 0 : 1;
 }
 
@@ -338,10 +348,14 @@ run_command add_backup(CLI::App& app) {
       ->add_option("--keep-days", options->keep_days,
                    "also retains the base backups that are younger than this; overrides keep-for")
       ->type_name("DAYS");
-  auto* initializing = add("init", "Starts a new repository in the place of one that is lost for good.");
+  auto* pinning = add("pin", "Keeps a base backup, whatever the retention, until it is unpinned.");
+  pinning->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
+  auto* unpinning = add("unpin", "Leaves a pinned base backup to retention again.");
+  unpinning->add_option("name", options->name, "the base backup, as `troupe backup list` prints it")->required();
+  auto* initializing = add("init", "Creates a backup repository. An existing one stays as it is.");
   for (auto* one : {pruning, initializing})
     one->add_flag("--dry-run", options->dry_run, "only prints what would change");
-  for (auto* one : {now, listing, verifying, pruning, initializing})
+  for (auto* one : {now, listing, verifying, pruning, pinning, unpinning, initializing})
     shorten_help(*one, {"--data", "--all", "--keep", "--json"});
   auto* serving = add_service(*command, *service);
   auto snapshot = std::make_shared<snapshot_service::options>();
@@ -350,8 +364,10 @@ run_command add_backup(CLI::App& app) {
     if (*serving) backup_service::run(*service);
     if (*snapshotting) snapshot_service::run(*snapshot);
     find_repository(*options, command->get_subcommands().front()->count("--repository") != 0);
-    if (*now || *initializing || *pruning) require_writable_repository(*options);
-    if (*initializing || *pruning) require_no_drill(options->place);
+    const bool maintains = *initializing || *pruning || *pinning || *unpinning;
+    if (*now || maintains) require_writable_repository(*options);
+    if (maintains) require_no_drill(options->place);
+    if (*pinning || *unpinning) return set_pin(*options, pinning->parsed());
     if (*now) return take_now(*options);
     if (*initializing) return init_repository(*options);
     if (*listing) return list_backups(options->place, options->json);

@@ -19,6 +19,7 @@ namespace {
 struct listed_base {
   backup::manifest manifest;
   zxid_t end = 0;
+  bool is_pinned = false;
 };
 
 struct listed_range {
@@ -60,7 +61,8 @@ repository_listing listing_of(const backup::store& from, const backup::contents&
   repository_listing result{.verified = from.last_test_record(), .timelines = backup::timelines_of(all)};
   const auto each_series = all.each_series();
   for (const auto& series : each_series)
-    for (const auto& base : series.bases) result.bases.push_back({base, series.end_of(base)});
+    for (const auto& base : series.bases)
+      result.bases.push_back({base, series.end_of(base), all.pinned.contains(base.name)});
   for (const auto& earlier : each_series) {
     if (earlier.series == all.series) break;
     result.series.push_back(list_series(from, earlier, 0));
@@ -71,7 +73,8 @@ repository_listing listing_of(const backup::store& from, const backup::contents&
 }
 
 void print_listing(const repository_listing& listing) {
-  for (const auto& base : listing.bases) std::cout << base_backup_text(base.manifest, base.end) << "\n";
+  for (const auto& base : listing.bases)
+    std::cout << base_backup_text(base.manifest, base.end) << (base.is_pinned ? ", pinned" : "") << "\n";
   if (const auto& last_test = listing.verified)
     std::cout << "last verified " << utc_text(last_test->verified_ms) << ": " << last_test->name << " up to "
               << zxid_text(last_test->last) << "\n";
@@ -93,13 +96,14 @@ void print_listing(const repository_listing& listing) {
 
 json_value base_backups_json(const repository_listing& listing) {
   auto list = json_value::array();
-  for (const auto& [base, end] : listing.bases) {
+  for (const auto& [base, end, is_pinned] : listing.bases) {
     list.push_back({{"name", base.name},
                     {"taken_ms", base.taken_ms},
                     {"source", base.source},
                     {"first_zxid", zxid_text(base.checkpoint)},
                     {"last_zxid", zxid_text(end)},
                     {"bytes", base.bytes},
+                    {"pinned", is_pinned},
                     {"key", base.key.empty() ? json_value() : json_value(base.key)}});
   }
   return list;

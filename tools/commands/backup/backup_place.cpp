@@ -44,7 +44,7 @@ void check_s3_options(const backup_config& config) {
 
 /// Empty for the default. In a container with a read-only root file system, only the data directory can be written.
 std::filesystem::path scratch_of(const backup_place& place) {
-  const bool is_directory = !place.config.to.empty() && !place.config.in_s3();
+  const bool is_directory = place.config.in_directory();
   if (is_directory || !place.node || ::access(place.node->data_dir.c_str(), W_OK) != 0) return {};
   try {
     return backup::scratch_directory({});
@@ -53,11 +53,11 @@ std::filesystem::path scratch_of(const backup_place& place) {
   }
 }
 
-std::unique_ptr<backup::target> open_watched_files(const backup_place& place, bool read_only) {
+std::unique_ptr<backup::target> open_watched_files(const backup_place& place) {
   const auto notice = "the backup repository" + (place.how_to_skip.empty() ? "" : ". " + place.how_to_skip);
   const wait_notice waiting(notice);
   return std::make_unique<watched_repository>(
-      backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop, read_only), notice);
+      backup_service::open_repository_files(place.config, scratch_of(place), was_told_to_stop), notice);
 }
 
 }  // namespace
@@ -152,12 +152,12 @@ void complete(backup_place& place, ensemble_options& ensemble) {
   complete(place);
 }
 
-backup::store open_store(const backup_place& place, bool read_only) {
+backup::store open_store(const backup_place& place) {
   check_s3_options(place.config);
   try {
     std::optional<backup::secret> key;
     if (!place.config.key_file.empty()) key = backup::read_secret(place.config.key_file);
-    backup::store opened(open_watched_files(place, read_only), std::move(key));
+    backup::store opened(open_watched_files(place), std::move(key));
     if (place.allow_unencrypted) opened.allow_unencrypted();
     opened.share_with_node(place.configured_data());
     return opened;
@@ -167,7 +167,7 @@ backup::store open_store(const backup_place& place, bool read_only) {
 }
 
 void warn_of_retention(const backup_place& place) {
-  const auto files = open_watched_files(place, true);
+  const auto files = open_watched_files(place);
   if (const auto warning = files->retention_warning(); !warning.empty()) complain(warning);
 }
 

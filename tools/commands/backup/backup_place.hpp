@@ -41,7 +41,7 @@ void complete(backup_place&);
 void complete(backup_place&, ensemble_options&);
 
 /// Ctrl-C cancels the repository's commands. Throws usage_error.
-backup::store open_store(const backup_place&, bool read_only = false);
+backup::store open_store(const backup_place&);
 
 /// Prints target::retention_warning, if there is one.
 void warn_of_retention(const backup_place&);

@@ -8,7 +8,7 @@ namespace troupe::tools {
 bool command_environment::has_repository() const { return place_.is_named(); }
 
 backup::store& command_environment::repository() {
-  if (store_ == nullptr) store_ = &opened_.emplace(open_store(place_, true));
+  if (store_ == nullptr) store_ = &opened_.emplace(open_store(place_));
   return *store_;
 }
 

@@ -45,7 +45,7 @@ backup::store store_at(const kept_history& h) {
   const auto path = path_of(h);
   repository.config.to = names_backup(path) ? fs::absolute(path).parent_path() : path;
   complete(repository);
-  return open_store(repository, true);
+  return open_store(repository);
 }
 
 backup::contents backups_in(const fs::path& place, backup::store& from) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -15,6 +16,7 @@
 #include <thread>
 
 #include "base/text.hpp"
+#include "persistence/backup/operations/maintenance.hpp"
 #include "server/backup/any_backup.hpp"
 #include "server/backup/backup_repository.hpp"
 #include "server/check/own_files.hpp"
@@ -134,13 +136,29 @@ void move_on(ensemble_plan& plan) {
   if (plan.http_base_port && *plan.http_base_port != 0) ++*plan.http_base_port;
 }
 
-/// Empty also if the repository cannot be read, because it may be created after the ensemble.
+backup::store open_without_key(const backup_config& config) {
+  const auto is_late = [deadline = steady::now() + listing_timeout] { return steady::now() > deadline; };
+  return {backup_service::open_repository_files(config, {}, is_late), {}};
+}
+
+/// Empty also if the repository cannot be read, because it may not have been created yet.
 std::string any_backup_of(const backup_config& config) try {
   const progress_line listing("listing the backup repository");
-  const auto is_late = [deadline = steady::now() + listing_timeout] { return steady::now() > deadline; };
-  return backup_service::any_backup_file({backup_service::open_repository_files(config, {}, is_late, true), {}});
+  return backup_service::any_backup_file(open_without_key(config));
 } catch (const std::exception&) {
   return {};
+}
+
+/// The ensemble serves without its repository, and its status then names the command.
+void create_repository_of(const node_config& node) try {
+  const auto& config = node.backup;
+  const progress_line creating("creating the backup repository");
+  if (config.in_directory()) backup::create_repository_directory(config.to, node.data_dir);
+  auto repository = open_without_key(config);
+  backup::initialize_repository(repository, persistence::system_medium().fresh_id());
+} catch (const std::exception& e) {
+  complain(
+      std::format("the backup repository was not created: {}. Correct that, and run `troupe backup init`", e.what()));
 }
 
 /// The nodes of a new ensemble are marked as new, so they do not look for backups themselves.
@@ -178,7 +196,10 @@ ensemble make_ensemble(const up_options& options) {
   }
   if (!obstacles.empty()) throw usage_error(obstacles + "\nIf ports are in use, --next-free takes the next free ones");
   refuse_empty_tree_beside_backups(planned);
-  return create_ensemble(options.directory, plan);
+  const bool starts_empty = !has_data(planned);
+  auto created = create_ensemble(options.directory, plan);
+  if (starts_empty && created.front().config.backup.on()) create_repository_of(created.front().config);
+  return created;
 }
 
 /// Where clients that are actors connect, and peers: what `up` prints before its last line.

@@ -56,6 +56,8 @@ void print_instructions(std::ostream& out, const init_options& options, const in
                       ", and the user troupe must be able to write there.\n"
                       "That user needs the same numeric id on all machines; compare `id -u troupe`.\n"
                 : "Each machine needs credentials for " + *repository + ", such as AWS keys in /etc/default/troupe.\n");
+    out << "Unless that repository exists, create it first: troupe backup init --repository="
+        << status::shell_word(*repository) << "\n";
   }
   if (!plan.is_first_run) print_machines(out, directory, plan);
   out << "\nInstall Troupe's package on each machine. Then check and change one machine at a time:\n\n"
