@@ -234,9 +234,9 @@ def many_backups(site: Site) -> None:
         for subcommand, *words in ("list",), ("verify", "--all"):
             site.troupe(" ".join(("backup", subcommand, *words)), None, "backup", subcommand, *words, f"--repository={repository}")
         newest = max(repository.glob("*.backup")).stem
-    for subcommand in "pin", "unpin":
-        site.troupe(f"backup {subcommand}", None, "backup", subcommand, newest, f"--repository={repository}")
-    site.troupe("backup prune", None, "backup", "prune", "--keep=1", f"--repository={repository}")
+        for subcommand in "pin", "unpin":
+            site.troupe(f"backup {subcommand}", None, "backup", subcommand, newest, f"--repository={repository}")
+        site.troupe("backup prune", None, "backup", "prune", "--keep=1", f"--repository={repository}")
         site.troupe("backup init", None, "backup", "init", config(node), '--set=backup={to="%s"}' % site.new_folder())
 
 
