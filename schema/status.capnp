@@ -186,6 +186,7 @@ struct NodeReport {
   memoryBreakdown @77 :MemoryBreakdown;
   clientsAhead @78 :ClientsAhead;
   access @79 :AccessReport;  # absent: unknown
+  peerSecret @80 :UInt8;
 }
 
 struct AccessReport {

@@ -3,6 +3,7 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "actors/peer/secret.hpp"
@@ -183,7 +184,8 @@ bool peer_rules::is_fenced_by(const handshake& refused, std::int64_t now_ms) {
 }
 
 void peer_rules::on_connected(const handshake& done) {
-  connected_[done.said.from] = {done.said.instance, done.peer_address, done.said.clients.host};
+  const bool has_proved_secret = !options_.secret.empty() && !done.said.secret.challenge.empty();
+  connected_[done.said.from] = {done.said.instance, done.peer_address, done.said.clients.host, has_proved_secret};
   dialer_.on_connected(done.said.from);
 }
 
@@ -215,6 +217,7 @@ std::string peer_rules::objection(handshake& state, std::int64_t now_ms) {
       state.said.cause = status::connection_cause::credentials;
     return error;
   }
+  if (auto error = displacement_objection(state); !error.empty()) return error;
   const auto of_address = address_objection(state, now_ms);
   if (auto error = joining_objection(state, now_ms); !error.empty()) return error;
   const auto of_instance = instance_objection(state, now_ms);
@@ -405,13 +408,28 @@ std::string peer_rules::secret_objection(const handshake& state) const {
   const auto from = state.said.from;
   const auto& challenge = state.said.secret.challenge;
   if (options_.secret.empty()) return {};
-  if (challenge.empty())
-    return options_.secret_required
-               ? fmt::format("node {} has no secret, but this node requires one (peer-secret)", from)
-               : "";
+  if (challenge.empty()) {
+    if (options_.secret_required)
+      return std::format("node {} has no secret, but this node requires one (peer-secret)", from);
+    // The secret is optional only so that it can be given to the members, or taken from them, one at a time.
+    if (find_member(options_.members, from) != nullptr) return {};
+    return std::format("node {} has no secret, and is not a member: give it the secret of this node (peer-secret)",
+                       from);
+  }
   if (challenge.size() != challenge_bytes) return "sent a challenge of the wrong length";
   if (state.dialed == 0) return {};  // The dialer's proof comes in its second frame.
   return secret_of_acceptor(options_, state) != nullptr ? "" : another_secret(from);
+}
+
+/// Anybody can claim a member's id and data directory. If that member has really restarted without its secret, its former connection
+/// ends within `peer-timeout`.
+std::string peer_rules::displacement_objection(const handshake& state) const {
+  const auto present = connected_.find(state.said.from);
+  if (present == connected_.end() || !present->second.has_proved_secret || !state.said.secret.challenge.empty())
+    return {};
+  return std::format(
+      "a node without the secret claims to be node {}, which is connected and has proved it (peer-secret)",
+      state.said.from);
 }
 
 }  // namespace troupe::peer

@@ -79,6 +79,7 @@ class peer_rules {
     zab::instance_id instance;
     std::string address;
     std::string client_host;
+    bool has_proved_secret;
   };
 
   struct answer {
@@ -112,6 +113,7 @@ class peer_rules {
   std::string joining_objection(handshake&, std::int64_t now_ms);
   std::string certificate_objection(const handshake&, std::int64_t now_ms) const;
   std::string secret_objection(const handshake&) const;
+  std::string displacement_objection(const handshake&) const;
 
   options options_;
   dialer dialer_;

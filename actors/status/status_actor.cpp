@@ -182,6 +182,7 @@ void status_actor::add_identity(status::node_report& report) const {
   report.http_address = settings_.http_address;
   if (const auto* own = listed_.find(settings_.self)) report.listed_at = own->address;
   report.http_tls = settings_.http_tls;
+  report.peer_secret = settings_.peer_secret;
   report.access = status::access_report{demands_.running, demands_.of_file, *stats.withdrawal.get()};
   report.uptime_ms = env_.monotonic_ms() - stats.started_ms;
   if (!report.has_leader() && stats.read_only) report.role = status::node_role::read_only;

@@ -30,6 +30,7 @@ struct status_settings {
   node_id fenced_by = 0;
   endpoint http_address;
   bool http_tls = false;
+  status::secret_use peer_secret = status::secret_use::unknown;
   std::string repository_directory;  ///< empty unless the backups go to a directory
   doors::demands demands{};          ///< at the start
 };

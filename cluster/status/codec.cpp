@@ -429,6 +429,7 @@ void write(wire::NodeReport::Builder to, const node_report& from) {
   if (from.restart) write(to.initRestart(), *from.restart);
   if (from.access) write(to.initAccess(), *from.access);
   to.setHttpTls(from.http_tls);
+  to.setPeerSecret(number_of(from.peer_secret));
   to.setUptimeMs(from.uptime_ms);
   to.setMirrorProblem(static_cast<std::uint8_t>(from.mirror));
   write_replication(to, from);
@@ -466,6 +467,7 @@ node_report read(wire::NodeReport::Reader from) {
   if (from.hasRestart()) to.restart = read(from.getRestart());
   if (from.hasAccess()) to.access = read(from.getAccess());
   to.http_tls = from.getHttpTls();
+  to.peer_secret = read_enum(from.getPeerSecret(), secret_use::required);
   to.uptime_ms = read_amount(from.getUptimeMs());
   to.mirror = read_enum(from.getMirrorProblem(), mirror_problem::awaits_machines);
   read_replication(from, to);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <map>
 #include <tuple>
 
@@ -80,6 +81,29 @@ finding held_level(const ensemble_view& view, const node_report& report) {
   return found;
 }
 
+/// Two nodes that have a secret connect only if both have proved it. A member that sends no report may still lack the secret.
+void diagnose_optional_secrets(const ensemble_view& view, std::vector<finding>& out) {
+  const auto has_secret = [&](const zab::member& one) {
+    const auto* report = view.report_of(one.id);
+    return report != nullptr && report->peer_secret >= secret_use::optional;
+  };
+  if (!std::ranges::all_of(view.members.members, has_secret)) return;
+  for (const auto& member : view.members.members) {
+    if (view.report_of(member.id)->peer_secret != secret_use::optional) continue;
+    const node_commands node(view, member.id);
+    finding found{"peer-secret-optional", severity::warning, member.id,
+                  std::format("all members have the peer secret, but {} does not require it, so anyone who reaches its "
+                              "peer port can act as a member that is down",
+                              node_text(member.id))};
+    const auto* edit = node.deployed().is_zoo_cfg ? "set quorum.auth.serverRequireSasl=true in"
+                                                  : "remove `peer-secret-required = false` from";
+    found.remedies.push_back({std::format("Run `troupe deploy` if you use it. Otherwise {} {}, and restart the node.{}",
+                                          edit, node.config_file(), node.edit_note()),
+                              node.safe_restart()});
+    out.push_back(std::move(found));
+  }
+}
+
 }  // namespace
 
 void diagnose_configuration(const ensemble_view& view, std::vector<finding>& out) {
@@ -97,6 +121,7 @@ void diagnose_configuration(const ensemble_view& view, std::vector<finding>& out
     if (report.max_level != 0 && report.max_level < report.known_level && report.ensemble_level <= report.max_level)
       out.push_back(held_level(view, report));
   }
+  diagnose_optional_secrets(view, out);
   diagnose_releases(view, out);
 }
 

@@ -36,6 +36,9 @@ enum class mirror_problem : std::uint8_t {
   awaits_machines  ///< zab_peer::is_migrating
 };
 
+/// Whether a node has a peer secret, and whether it also admits members without that secret.
+enum class secret_use : std::uint8_t { unknown, none, optional, required };
+
 /// A learner as its leader sees it.
 enum class sync_state : std::uint8_t { unknown, catching_up, copying, in_sync, lagging };
 
@@ -150,6 +153,7 @@ struct node_report {
   endpoint client_address{};
   endpoint http_address{};  ///< as it listens; port 0: it has no HTTP port
   bool http_tls = false;
+  secret_use peer_secret = secret_use::unknown;
   std::int64_t uptime_ms = 0;
 
   // ---- replication

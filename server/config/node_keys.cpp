@@ -193,7 +193,7 @@ table<node_config> make_node_keys() {
       {"peer-secret-section", &c::link_secret_section, string_value{"the name of a section, a string"}, unset{},
        "If set, `peer-secret` is a JAAS file, and the secret is derived from this section, such as \"QuorumServer\"."},
       key<c>{"peer-secret-required", &c::link_secret_required, boolean{}, true,
-       "If false, peers without the secret are also accepted, as during its rollout. Unless this key is false, a peer port "
+       "If false, members without the secret are also accepted, as during its rollout. Unless this key is false, a peer port "
        "beyond loopback needs `peer-secret` or `peer-tls-certificate`."}.decides_access(restricts),
       key<c>{"peer-tls-certificate", nested(&c::link_tls, &pem::certificate), pem_file, unset{"none (no TLS)"},
        "PEM file with this node's certificate for [TLS between nodes](security.md#peer-connections), followed by any "

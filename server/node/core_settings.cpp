@@ -229,6 +229,7 @@ msg::listed_members listed_members_of(const node_config& file) {
 }
 
 status_settings status_settings_of(const node_config& c) {
+  const auto with_secret = c.link_secret_required ? status::secret_use::required : status::secret_use::optional;
   return {.self = c.id,
           .ensemble = c.ensemble,
           .known_level = c.known_level,
@@ -236,6 +237,7 @@ status_settings status_settings_of(const node_config& c) {
           .fenced_by = c.fenced_by,
           .http_address = {c.http_address, c.http_port},
           .http_tls = c.http_tls,
+          .peer_secret = c.link_secret.empty() ? status::secret_use::none : with_secret,
           .repository_directory = repository_directory_of(c),
           .demands = demands_of(c)};
 }

@@ -29,6 +29,7 @@ class Rounds(MachinesTest, UnderWrites):
         self.admin(DEPLOY)
         with self.writes(self.connect("admin")):
             self.turn_on_the_secret_and_tls(secured)
+            self.turn_the_secret_off_and_on(secured)
             self.rotate_the_secret_with_an_interruption()
             self.rotate_the_backup_key()
         self.lock_out_a_client_of_the_old_ca()
@@ -68,6 +69,17 @@ class Rounds(MachinesTest, UnderWrites):
         self.set_settings(re.sub(r"(?m)^peer-tls-.*\n", "", secured))
         self.assertRegex(self.admin(DEPLOY, succeeds=False), "(?s)first deploy `peer-tls-required = false`.*nothing was changed")
         self.set_settings(secured)
+
+    def turn_the_secret_off_and_on(self, secured):
+        without = re.sub(r"(?m)^peer-secret = .*\n", "", secured)
+        self.set_settings(without)
+        self.assertRegex(self.admin(DEPLOY, succeeds=False), "(?s)To turn the secret off.*nothing was changed")
+        for settings in without, secured:
+            self.set_settings(settings + "peer-secret-required = false\n")
+            self.assertIn("Round 2 of 2", self.admin(DEPLOY))
+        self.assertNotIn("peer-secret-required", self.sh(1, "cat /etc/troupe/node.conf"))
+        self.set_settings(secured)
+        self.admin(DEPLOY)
 
     def rotate_the_secret_with_an_interruption(self):
         """Each run loses its connection before the second restart, so the rotation is interrupted at each of its states."""

@@ -117,6 +117,13 @@ class Init(harness.CommandTest):
             self.put("members", line)
             self.assert_refused(self.run_init(), message)
 
+    def test_the_nodes_require_a_secret_that_the_settings_name(self):
+        self.put("members", "1 zoo1\n2 zoo2\n")
+        for secret in "", 'peer-secret = "peer-secret"\n':
+            self.put("common.conf", f'[troupe]\ndata-dir = "/var/lib/troupe"\npeer-secret-required = false\n{secret}')
+            self.init()
+            self.assertEqual("peer-secret-required" in (self.dir / "prod/nodes/zoo1/node.conf").read_text(), not secret)
+
     def test_secrets_and_the_ca_are_created_when_a_setting_first_names_them(self):
         settings = '[troupe]\ndata-dir = "/var/lib/troupe"\npeer-secret-required = false\n'
         self.put("common.conf", settings)

@@ -24,6 +24,14 @@ void keep_former_secret(const shared_access& installed, transition& result) {
         "replace the secret again";
 }
 
+/// The nodes that have not restarted yet require the secret.
+void keep_removed_secret(const shared_access& installed, transition& result) {
+  result.access.secret = installed.secret;
+  result.access.derives_secret = installed.derives_secret;
+  result.access.requires_secret = false;
+  result.access.waives_secret = false;
+}
+
 void keep_former_backup_key(const shared_access& installed, transition& result) {
   auto& keys = result.access.backup_keys;
   if (installed.backup_keys.empty() || keys.empty()) return;
@@ -40,10 +48,10 @@ transition plan_transition(const shared_access& installed, const shared_access& 
   result.access.requires_tls = wanted.requires_tls && installed.requires_tls;
   keep_former_secret(installed, result);
   keep_former_backup_key(installed, result);
+  if (!installed.secret.empty() && wanted.secret.empty()) keep_removed_secret(installed, result);
   // A deleted line must not open the peer port, so the operator has to ask for each of these steps.
-  if (installed.requires_secret && wanted.secret.empty())
-    result.manual_steps =
-        "To turn the secret off, first deploy `peer-secret-required = false`, and then remove `peer-secret`";
+  if (installed.requires_secret && wanted.secret.empty() && !wanted.waives_secret)
+    result.manual_steps = "To turn the secret off, replace the line `peer-secret` by `peer-secret-required = false`";
   if (installed.requires_tls && !wanted.has_tls)
     result.manual_steps =
         "To turn TLS off, first deploy `peer-tls-required = false`, and then remove the other `peer-tls` keys";

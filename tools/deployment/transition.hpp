@@ -18,6 +18,7 @@ struct shared_access {
   bool has_tls = false;
   bool requires_tls = false;
   std::vector<std::string> backup_keys{};  ///< the first one encrypts
+  bool waives_secret = false;              ///< the files have `peer-secret-required = false`, and no secret
 
   bool operator==(const shared_access&) const = default;
 };

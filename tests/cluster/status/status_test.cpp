@@ -914,6 +914,18 @@ TEST_CASE("refused requests are reported with the limiting node, until their cau
   CHECK(count_at(now_ms) == 0);
 }
 
+TEST_CASE("an optional peer secret is reported only once all members have a secret") {
+  scene s;
+  s.report(1).peer_secret = secret_use::optional;
+  s.report(2).peer_secret = secret_use::required;
+  for (const auto lacking : {secret_use::unknown, secret_use::none}) {
+    s.report(3).peer_secret = lacking;
+    CHECK(s.ids().empty());
+  }
+  s.report(3).peer_secret = secret_use::required;
+  CHECK(s.ids() == names{"peer-secret-optional"});
+}
+
 TEST_CASE("an outdated file, a stranger and a held feature level are reported") {
   scene s;
   s.report(1).members_file_differs = true;

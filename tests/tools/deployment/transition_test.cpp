@@ -57,6 +57,16 @@ TEST_CASE("a transition works with the nodes before and after it, or names the s
   }
 }
 
+TEST_CASE("a secret that the new files waive stays, as an optional one, during the transition") {
+  const shared_access before{.secret = "old", .requires_secret = true, .backup_keys = {"key"}};
+  const shared_access after{.backup_keys = {"key"}, .waives_secret = true};
+  const auto planned = plan_transition(before, after);
+  CHECK(planned.manual_steps.empty());
+  CHECK(work_together(before, planned.access));
+  CHECK(work_together(planned.access, after));
+  CHECK(plan_transition(planned.access, after).access == planned.access);
+}
+
 TEST_CASE("a rotation that has begun can be taken back, but not overtaken") {
   const shared_access rotating{.secret = "new", .alternative = "old"};
   const auto back = plan_transition(rotating, {.secret = "old"});

@@ -295,10 +295,14 @@ class node_conf_maker {
     const auto file = directory_ / settings_file;
     const auto found = earlier_.own_settings.find(one.host);
     const auto own = found == earlier_.own_settings.end() ? "" : found->second;
-    const auto settings = overridden(settings_, own);
+    auto settings = overridden(settings_, own);
+    // Only the first of two rounds needs an optional secret, and `troupe apply --transition` adds that line itself.
+    if (has_key(settings, "peer-secret")) settings = without_keys(settings, {"troupe.peer-secret-required"});
     auto lines = "id = " + std::to_string(one.id) + "\n" + members_setting(machines, one) + "\n";
     // The list exists only after the first revocation.
-    if (earlier_.has_revocation_list && !has_key(settings, "tls-crl"))
+    const bool has_ca = has_key(settings, "tls-ca") || has_key(settings, "peer-tls-ca") ||
+                        has_key(settings, "metrics-ca") || has_key(settings, "mirror-tls-ca");
+    if (earlier_.has_revocation_list && has_ca && !has_key(settings, "tls-crl"))
       lines += "tls-crl = " + troupe::quoted(revocation_file) + "\n";
     // Machines that have lost their disks must not serve an empty tree.
     if (earlier_.has_served && !has_key(settings, "auto-bootstrap")) lines += "auto-bootstrap = false\n";

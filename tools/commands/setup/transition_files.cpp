@@ -58,8 +58,10 @@ class access_files {
             .requires_secret = !config.link_secret.empty() && config.link_secret_required,
             .has_tls = has_tls,
             .requires_tls = has_tls && config.link_tls_required,
-            .backup_keys = keys ? keys->keys() : std::vector<std::string>()};
+            .backup_keys = keys ? keys->keys() : std::vector<std::string>(),
+            .waives_secret = config.link_secret.empty() && !config.link_secret_required};
   }
+  const std::string& secret_section() const { return config_->link_secret_section; }
 
  private:
   std::filesystem::path folder_;
@@ -96,7 +98,16 @@ void write_transition(const std::filesystem::path& source, const std::filesystem
   const auto wanted = files.access();
   const auto access = transition_to(wanted).access;
   std::string lines;
-  if (access.requires_secret != wanted.requires_secret) lines += "peer-secret-required = false\n";
+  if (access.secret != wanted.secret) {
+    write_file(target / former_secret_file, access.secret, secret_mode);
+    lines += "peer-secret = " + troupe::quoted(former_secret_file) + "\n";
+    if (access.derives_secret) {
+      const access_files installed(service_paths::configuration_dir);
+      lines += "peer-secret-section = " + troupe::quoted(installed.secret_section()) + "\n";
+    }
+  }
+  if (access.secret != wanted.secret || access.requires_secret != wanted.requires_secret)
+    lines += "peer-secret-required = false\n";
   if (access.requires_tls != wanted.requires_tls) lines += "peer-tls-required = false\n";
   if (access.alternative != wanted.alternative) {
     write_file(target / former_secret_file, access.alternative, secret_mode);
