@@ -40,7 +40,9 @@ constexpr explanation explanations[] = {
     {number(zk::err::node_exists), "NODEEXISTS", "the znode exists"},
     {number(zk::err::not_empty), "NOTEMPTY", "the znode has children"},
     {number(zk::err::session_expired), "SESSIONEXPIRED", "the session has expired"},
-    {number(zk::err::invalid_acl), "INVALIDACL", "the ACL is empty or not valid; acl_of_creator() needs a login"},
+    {number(zk::err::invalid_acl), "INVALIDACL",
+     "the ACL is empty or not valid; acl_of_creator() needs a login, and acl_of_parent() needs a parent whose ACL "
+     "gives somebody CREATE"},
     {number(zk::err::auth_failed), "AUTHFAILED", "the node does not accept these credentials"},
     {number(zk::err::session_moved), "SESSIONMOVED", "the session has moved to another node"},
     {number(zk::err::not_read_only), "NOTREADONLY", "the node is read-only and refuses writes"},

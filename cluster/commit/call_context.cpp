@@ -31,7 +31,8 @@ const char* sentence(err code) {
     case err::no_children_for_ephemerals:
       return "an ephemeral znode cannot have children";
     case err::invalid_acl:
-      return "the ACL is empty or not well-formed, or names the creator of a client that has not logged in";
+      return "the ACL is empty or not well-formed, names the creator of a client that has not logged in, or is to be "
+             "copied from a parent whose ACL gives nobody CREATE";
     case err::marshalling_error:
       return "the ACL is too large";
     case err::bad_arguments:

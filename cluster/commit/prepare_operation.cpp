@@ -119,6 +119,8 @@ err prepare_create(const operation& asked, const caller& who, overlay& pending, 
   if (!tree::valid_path(path) || path == tree::hold_path) return err::bad_arguments;
   if (pending.look(path).exists) return err::node_exists;
   if (parent.ephemeral_owner != 0) return err::no_children_for_ephemerals;
+  // This comes after NODEEXISTS, because a client that makes sure of a path creates each ancestor.
+  if (inherits_acl && acl && !may_copy_parent_acl(path, *acl)) return err::invalid_acl;
   if (ephemeral && !fits_session(who.session, overlay::ephemeral_cost(path, acl), pending)) return err::quota_exceeded;
 
   if (pending.enforces_quotas) {

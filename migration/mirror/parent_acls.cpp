@@ -54,28 +54,29 @@ parent_acls::rewritten parent_acls::rewrite(std::string_view body, std::span<con
   if (std::ranges::none_of(parts, copies_parent_acl)) return {};
   const auto max_bytes = std::max<std::size_t>(zk::max_frame, body.size() + max_extra_bytes);
   const auto marker_bytes = encoded_acl(parent_acl_request()).size();
-  std::map<std::string_view, std::string> created;  // by the earlier parts of a multi, with their ACLs
+  std::map<std::string_view, zk::acl_list> created;  // by the earlier parts of a multi, with their ACLs
   std::string out;
   std::size_t copied = 0;
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const auto& part = parts[i];
     if (!copies_parent_acl(part)) {
-      if (is_create(part)) created[part.path] = encoded_acl(part.acl);
+      if (is_create(part)) created[part.path] = part.acl;
       continue;
     }
-    std::string acl;
+    zk::acl_list acl;
     if (const auto earlier = created.find(tree::parent_of(part.path)); earlier != created.end()) {
       acl = earlier->second;
     } else if (const auto* parent = db.find(tree::parent_of(part.path))) {
-      const auto stored = db.acl_of(*parent);
-      acl = stored ? encoded_acl(*stored) : encoded_acl({});
+      if (const auto stored = db.acl_of(*parent)) acl = *stored;
     } else {
       return {zk::err::no_node, i};
     }
+    if (!may_copy_parent_acl(part.path, acl))
+      return {db.find(part.path) != nullptr ? zk::err::node_exists : zk::err::invalid_acl, i};
     // The record of a create has the path, the length of the data, the data and then the ACL.
     const auto acl_at = static_cast<std::size_t>(part.path.data() - body.data()) + part.path.size() +
                         sizeof(std::int32_t) + part.data.size();
-    out.append(body.substr(copied, acl_at - copied)).append(acl);
+    out.append(body.substr(copied, acl_at - copied)).append(encoded_acl(acl));
     copied = acl_at + marker_bytes;
     if (out.size() + body.size() - copied > max_bytes) return {zk::err::marshalling_error, i};
     created[part.path] = std::move(acl);

@@ -482,6 +482,10 @@ std::optional<console_answer> console_api::change(const console_request& request
       const auto reply = call(
           client, requests::create(
                       {.path = path, .data = request.body, .acl = parent_acl_request(), .sequential = is_sequential}));
+      if (reply.error == zk::err::invalid_acl)
+        return failure(400, path +
+                                " needs its own ACL, because the ACL of its parent gives nobody CREATE permission: "
+                                "run `create PATH DATA ACL` in troupe cli");
       return reply.error == zk::err::ok ? answer_with({{"done", true}, {"path", reply.value}})
                                         : refusal_of_write(zk::op::create, reply.error, path);
     });

@@ -56,12 +56,15 @@ class performer {
     fail(trial_.perform(out_.parts.back()).error);
   }
 
-  /// The znode gets its parent's ACL.
+  /// The znode gets its parent's ACL. If that gives nobody CREATE, the create of a superuser fails too.
   void create(const std::string& path, std::string data) {
     auto part = request_of(zk::op::create, path, std::move(data));
     const auto* parent = model_.find(path.substr(0, std::max<std::size_t>(path.rfind('/'), 1)));
     if (parent != nullptr && parent->acl != nullptr) part.acl = *parent->acl;
+    const auto gives_create = [](const zk::acl& entry) { return (entry.perms & zk::perm::create) != 0; };
+    const bool is_closed = !part.acl.empty() && std::ranges::none_of(part.acl, gives_create);
     attempt(std::move(part));
+    if (is_closed) fail(err::invalid_acl);
   }
 
   void add(const request& r) {

@@ -1,7 +1,7 @@
 """Copies of a parent's ACL through a mirror, as the library asks for them, and by the commands at ZooKeeper itself."""
 
-from kazoo.exceptions import NoNodeError, RolledBackError
-from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
+from kazoo.exceptions import InvalidACLError, NoNodeError, RolledBackError
+from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE, make_acl, make_digest_acl
 
 import clients
 import harness
@@ -34,6 +34,8 @@ class ParentAcls(MigrationCase):
         direct.create("/app", acl=PRIVATE)
         check(PRIVATE, mirrored.create("/app/entry-", None, OF_PARENT, ephemeral=True, sequence=True))
         self.assertRaises(NoNodeError, mirrored.create, "/missing/a", acl=OF_PARENT)
+        direct.create("/read-only", acl=READ_ACL_UNSAFE)
+        self.assertRaises(InvalidACLError, mirrored.create, "/read-only/a", acl=OF_PARENT)
 
         # No request of the pipeline waits for the one before it.
         paths = ["/app/" + "/".join("a" * depth) for depth in range(1, 20)]

@@ -6,9 +6,11 @@ import subprocess
 import unittest.mock
 import urllib.request
 
+from kazoo.exceptions import InvalidACLError, NodeExistsError
 from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE, make_acl, make_digest_acl
 
 import harness
+from secured import SecuredEnsemble
 
 ANN = "--auth=ann:pass"
 PRIVATE = [make_digest_acl("ann", "pass", all=True)]
@@ -107,6 +109,50 @@ class NewAcls(harness.EnsembleTest):
                     self.assertNotIn(b"ann:pass", pathlib.Path(f"/proc/{shell.pid}/cmdline").read_bytes())
                 finally:
                     shell.kill()
+
+
+class LockedEnsemble(SecuredEnsemble):
+    keeps_root_locked = True
+
+
+class BelowReadOnlyRoot(harness.EnsembleTest):
+    OF_PARENT = [make_acl("troupe", "parent", all=True)]
+    OF_APP = [make_acl("x509", "CN=app", all=True)]
+
+    @classmethod
+    def setUpClass(cls):
+        cls.ensemble = LockedEnsemble(1)
+
+    def setUp(self):
+        self.admin = self.client(**self.ensemble.kazoo_options("admin"))
+
+    def troupe(self, command, *arguments):
+        return harness.run(command, "--server=" + self.ensemble.connect, *self.ensemble.login(), *arguments)
+
+    def assert_needs_acl(self, result, path):
+        self.assertEqual(result[0], 1, result)
+        self.assertIn("needs its own ACL", result[2])
+        self.assertIsNone(self.admin.exists(path))
+
+    def test_the_shell_needs_an_acl_and_gives_it_to_the_new_parents(self):
+        self.assert_needs_acl(self.troupe("cli", "create -p /shop/db/password x"), "/shop")
+        self.assertEqual(self.troupe("cli", "create -p /shop/db/password x x509:CN=app:cdrwa; create -p /shop/a/b; setquota -n 9 /shop")[0], 0)
+        for path in "/shop", "/shop/db", "/shop/db/password", "/shop/a/b":
+            self.assertEqual(self.admin.get_acls(path)[0], self.OF_APP, path)
+
+    def test_an_imported_line_needs_an_acl(self):
+        file = pathlib.Path(self.ensemble.directory, "lines")
+        line = {"path": "/imported/db/password", "data": "x"}
+        file.write_text(json.dumps(line))
+        self.assert_needs_acl(self.troupe("import", str(file)), "/imported")
+        file.write_text(json.dumps({**line, "acl": [{"scheme": "x509", "id": "CN=app", "perms": "cdrwa"}]}))
+        self.assertEqual(self.troupe("import", str(file))[0], 0)
+        self.assertEqual(self.admin.get_acls(line["path"])[0], self.OF_APP)
+
+    def test_the_node_copies_the_acl_only_below_zookeeper(self):
+        self.assertRaises(InvalidACLError, self.admin.create, "/copied", acl=self.OF_PARENT)
+        self.assertRaises(NodeExistsError, self.admin.create, "/app", acl=self.OF_PARENT)
+        self.assertEqual(self.admin.get_acls(self.admin.create("/zookeeper/copied", acl=self.OF_PARENT))[0], READ_ACL_UNSAFE)
 
 
 harness.main()

@@ -12,12 +12,12 @@ namespace troupe::tools::cli {
 namespace {
 
 /// Returns the new znodes.
-std::vector<std::string> create_parents(znodes& nodes, const std::string& path) {
+std::vector<std::string> create_parents(znodes& nodes, const std::string& path, const zk::acl_list& named) {
   const auto parent = parent_of(path);
   if (parent == "/" || nodes.exists(parent)) return {};
-  auto created = create_parents(nodes, parent);
+  auto created = create_parents(nodes, parent, named);
   try {
-    created.push_back(nodes.create({.path = parent, .data = "", .acl = nodes.inherited_acl(parent)}));
+    created.push_back(nodes.create({.path = parent, .data = "", .acl = nodes.inherited_acl(parent, named)}));
   } catch (const refusal& e) {
     if (e.code != zk::err::node_exists) throw;  // somebody else was faster
   }
@@ -27,7 +27,7 @@ std::vector<std::string> create_parents(znodes& nodes, const std::string& path) 
 /// The parent's ACL decides who may delete a znode, so new parents get the named ACL too. They get it last, because it may not allow the
 /// creates.
 std::string create_with_parents(shell& in, creation wanted) {
-  const auto parents = create_parents(in.nodes(), wanted.path);
+  const auto parents = create_parents(in.nodes(), wanted.path, wanted.acl);
   if (wanted.acl.empty()) {
     wanted.acl = in.nodes().inherited_acl(wanted.path);
     return in.nodes().create(wanted);

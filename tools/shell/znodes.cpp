@@ -1,10 +1,12 @@
 #include "tools/shell/znodes.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "client/zkclient/permissions.hpp"
 #include "schema/parent_acl.hpp"
+#include "tools/shell/arguments.hpp"
 #include "tools/shell/paths.hpp"
 
 namespace troupe::tools::cli {
@@ -216,13 +218,21 @@ std::pair<zk::acl_list, zk::stat> znodes::acl(const std::string& path) {
   return {std::move(found.acl), found.stat};
 }
 
-zk::acl_list znodes::inherited_acl(const std::string& path) {
+zk::acl_list znodes::inherited_acl(const std::string& path, const zk::acl_list& named) {
+  const auto parent = parent_of(path);
+  zk::acl_list of_parent;
   try {
-    return zkclient::acl_for_child(acl(parent_of(path)).first);
+    of_parent = acl(parent).first;
   } catch (const refusal& e) {
     if (e.code != zk::err::no_auth) throw;
     return parent_acl_request();  // The session may have CREATE without READ.
   }
+  if (may_copy_parent_acl(session_.on_server(path), of_parent)) return zkclient::acl_for_child(std::move(of_parent));
+  if (!named.empty()) return named;
+  if (exists(path)) throw refusal(zk::err::node_exists, path);
+  throw command_error(
+      std::format("{} needs its own ACL, because the ACL of {} gives nobody CREATE permission", path, parent),
+      "as a superuser, name an ACL, as in: create -p PATH DATA x509:CN=app:cdrwa");
 }
 
 std::string znodes::create(const creation& wanted) {

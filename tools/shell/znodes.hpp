@@ -44,8 +44,9 @@ class znodes {
   /// One page of children, in no order. All of them if the server has no such pages.
   children list_some(const std::string& path);
   std::pair<zk::acl_list, zk::stat> acl(const std::string& path);
-  /// The ACL with which a create of `path` copies that of its parent.
-  zk::acl_list inherited_acl(const std::string& path);
+  /// The ACL with which a create of `path` copies that of its parent. If that ACL may not be copied (schema/parent_acl.hpp), the
+  /// result is `named`. If that is empty too, this throws.
+  zk::acl_list inherited_acl(const std::string& path, const zk::acl_list& named = {});
   /// Visits `top` and all below it, depth first. Only an unreadable `top` is a refusal. The visitor may send requests.
   void visit(const std::string& top, const std::function<void(const walked_znode&)>&,
              std::size_t max_level = std::numeric_limits<std::size_t>::max(), bool reads_acls = false);

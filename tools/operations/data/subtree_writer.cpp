@@ -1,6 +1,7 @@
 #include "tools/operations/data/subtree_writer.hpp"
 
 #include <algorithm>
+#include <format>
 #include <set>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "client/zkclient/typed_client.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
+#include "schema/parent_acl.hpp"
 #include "tools/operations/data/sequence_counters.hpp"
 #include "tools/operations/data/subtree.hpp"
 
@@ -52,6 +54,7 @@ class write_planner {
     fill_in_acls(all);
     plan_counters(all);
     check_permissions(all);
+    require_own_acls(all);
     for (const auto& path : result_.removals) {
       const auto parent = all.find(std::string(tree::parent_of(path)));
       if (parent != all.end() && parent->second.expiry == container_owner &&
@@ -113,6 +116,18 @@ class write_planner {
       if (line.states_acl) continue;
       const auto now = there_.znodes.find(path);
       line.acl = now != there_.znodes.end() ? now->second.acl : final_acl(std::string(tree::parent_of(path)), all);
+    }
+  }
+
+  /// An added parent has no data, so it may copy any ACL. That keeps an export of a deep subtree importable.
+  void require_own_acls(const znode_lines& all) const {
+    for (const auto& [path, line] : all) {
+      if (line.states_acl || !is_wanted(path) || there_.znodes.contains(path)) continue;
+      if (may_copy_parent_acl(path, line.acl)) continue;
+      throw std::runtime_error(std::format(
+          R"({}: needs its own ACL, because the ACL that it would copy gives nobody CREATE permission; nothing was )"
+          R"(changed. Give its line an ACL, such as "acl":[{{"scheme":"x509","id":"CN=app","perms":"cdrwa"}}])",
+          path));
     }
   }
 
