@@ -1,6 +1,6 @@
 #pragma once
-/// The logins of admin commands. ZooKeeper asks for all permissions on the root, which everybody has by default. So here a command that
-/// disturbs clients needs a superuser, and `snapshot` does not count the ACL entry world:anyone.
+/// The logins of admin commands. ZooKeeper asks for all permissions on the root, which everybody has by default, or can give itself.
+/// So here a command that disturbs clients or shows their data needs a superuser.
 
 #include <optional>
 
@@ -17,9 +17,7 @@ struct snapshot_admission {
   zxid_t applied = 0;  ///< includes every write that was acknowledged before the request
 };
 
-/// True if the caller relies on its address alone.
-bool logs_in_by_address(const request&);
 /// Throws no_answer.
-snapshot_admission admit_to_snapshot(const request&, signed_in&, const std::string& digest_algorithm);
+snapshot_admission admit_to_snapshot(const request&, signed_in&);
 
 }  // namespace troupe::http

@@ -292,13 +292,8 @@ struct server::impl {
     if (!config.http_snapshot)
       return error_response(
           503, "this command is disabled by http-snapshot (admin.snapshot.enabled): use `troupe backup now`");
-    // An address is not a secret: a page of another site could make a browser on that machine fetch the snapshot.
-    if (logs_in_by_address(asked)) {
-      if (const auto why_not = guard.refusal(origin_of(asked), browser_guard::wish::change); !why_not.empty())
-        return error_response(403, why_not);
-    }
     if (!has_leader()) return error_response(503, reason_for_no_leader());
-    auto admission = admit_to_snapshot(asked, *sessions, config.digest_algorithm);
+    auto admission = admit_to_snapshot(asked, *sessions);
     if (admission.refusal) return std::move(*admission.refusal);
     if (asked.parameters.contains("streaming") && lower_case(asked.parameter("streaming")) != "true")
       return error_response(501,

@@ -196,27 +196,23 @@ class SnapshotCommand(harness.CommandTest):
         self.assert_not_imported(file, f"name {self.dir.resolve()} instead")
         self.assertEqual(harness.run("import", f"--zookeeper={file}", "--without-log", "--dry-run")[0], 0)
 
-    def test_only_a_superuser_or_an_owner_of_the_root_gets_a_snapshot(self):
-        client = self.start()
-        logins = None, "x509", "digest super:wrong", "digest ann:wrong", "digest ann:pass", "ip", AS_SUPERUSER
-        anyone, address = make_acl("world", "anyone", all=True), make_acl("ip", "127.0.0.1", all=True)
-        without_delete = make_digest_acl("ann", "pass", read=True, write=True, create=True, admin=True)
-        for acl, admitted in ([anyone], []), ([anyone, without_delete], []), ([anyone, *SECRET_ACL], ["digest ann:pass"]), ([address], ["ip"]):
-            client.set_acls("/", acl)
-            for login in logins:
-                with self.subTest(acl=acl, login=login):
-                    wanted = 200 if login in (*admitted, AS_SUPERUSER) else 401 if login in (None, "x509") else 403
-                    self.assertEqual(self.status(login), wanted, self.body[:300])
-                    self.assertEqual(self.body.startswith(b"ZKSN"), wanted == 200)
-        self.assertEqual(self.status("ip", headers={"Host": "rebound.example"}), 403)
-        self.assertEqual(self.status(headers={"Host": "service.example"}), 200)
-
-    def test_a_certificate_that_owns_the_root_gets_a_snapshot(self):
+    def test_only_a_superuser_gets_a_snapshot_whatever_the_acl_of_the_root(self):
         client = self.start(settings={"tls-ca": f'"{self.ca.file}"'})
+        client.set_acls("/", [make_acl("world", "anyone", all=True), make_acl("ip", "0.0.0.0/0", all=True),
+                              make_acl("x509", "CN=job", all=True), *SECRET_ACL])
+        for login, wanted in ((None, 401), ("x509", 401), ("ip", 401), ("digest super:wrong", 403), ("digest ann:pass", 403),
+                              (AS_SUPERUSER, 200)):
+            with self.subTest(login):
+                self.assertEqual(self.status(login), wanted, self.body[:300])
+                self.assertEqual(self.body.startswith(b"ZKSN"), wanted == 200)
+        self.assertEqual(self.status(headers={"Host": "service.example"}), 200)
         self.tls.load_cert_chain(self.ca.sign("job"))
-        for owner, status in ("CN=other", 403), ("CN=job", 200):
-            client.set_acls("/", [make_acl("x509", owner, all=True)])
-            self.assertEqual(self.status("x509"), status, self.body[:300])
+        self.assertEqual(self.status("x509"), 403, self.body[:300])
+
+    def test_the_certificate_of_the_superuser_gets_a_snapshot(self):
+        self.start(settings={"tls-ca": f'"{self.ca.file}"', "x509-super-user": '"CN=job"'})
+        self.tls.load_cert_chain(self.ca.sign("job"))
+        self.assertEqual(self.status("x509"), 200, self.body[:300])
 
     def test_each_refusal_has_an_error_status_and_names_the_alternative(self):
         self.start(settings={"http-snapshot-interval": '"1h"'})
