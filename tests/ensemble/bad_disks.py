@@ -202,6 +202,19 @@ class Disks(unittest.TestCase):
                 self.ensemble.tool("up", "--dir=" + self.ensemble.directory)  # Waiting any longer would give the nodes time to measure.
                 self.assertTrue(self.is_refused(1))
 
+    def test_a_reader_of_its_own_znodes_below_keeper_is_not_taken_for_clickhouse(self):
+        self.ensemble = harness.Ensemble(1, {"ballast": "false"})
+        self.addCleanup(self.ensemble.close)
+        self.ensemble.tool("cli", "--dir=" + self.ensemble.directory, "create -p /keeper/todo/x item")
+        self.stop_and_make_nearly_full([1])
+        self.ensemble.up()
+        client = self.client(1, timeout=40)
+        client.get("/keeper/todo/x")
+        created, deleted = client.create_async("/keeper/done", b"item"), client.delete_async("/keeper/todo/x")
+        self.assertRaises(ConnectionLoss, created.get, timeout=PATIENCE_S)
+        deleted.wait(PATIENCE_S)
+        self.assertIsNotNone(self.client(1).exists("/keeper/todo/x"))
+
     def test_a_new_leader_accepts_writes_while_it_expects_the_voter_that_completes_a_quorum_with_space(self):
         self.start({"sync-timeout": "600s"})
         self.stop_and_make_nearly_full([1])

@@ -22,6 +22,11 @@ int api_version(const keeper_features&);
 
 inline bool is_keeper_path(std::string_view path) { return path == "/keeper" || path.starts_with("/keeper/"); }
 
+/// ClickHouse reads one of these after it has connected. Other applications may have their own znodes below /keeper.
+inline bool announces_keeper(std::string_view path) {
+  return path == "/keeper/feature_flags" || path == "/keeper/api_version";
+}
+
 /// The znodes are not replicated. They have a small tree of their own, so that every read works on them as on any znode.
 class keeper_znodes {
  public:

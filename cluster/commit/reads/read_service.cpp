@@ -215,7 +215,7 @@ bool read_service::answer(connection& client, const credentials_pointer& creds, 
   reader.multi_read_limit_bytes = std::min({max_multi_read_bytes, settings_.max_step_bytes, reply_limit_bytes_});
   reader.list_limit_bytes = reply_limit_bytes_;
   reader.warnings = &fx.log;
-  if (op == zk::op::get_data && is_keeper_path(jute::reader(body).ustring())) client.looks_for_keeper = true;
+  if (op == zk::op::get_data && announces_keeper(jute::reader(body).ustring())) client.looks_for_keeper = true;
   if (settings_.clickhouse_keeper) {
     client.is_clickhouse = client.looks_for_keeper;
     reader.keeper = &keeper_.get();
