@@ -24,9 +24,8 @@ std::optional<std::string> operator_proof(std::string_view token, std::string_vi
 
 /// Follows the address of such a server in an error.
 inline constexpr const char* no_challenge_text =
-    ": gives no challenge for the login with peer-secret, so it is not a node of Troupe. Check the address. For "
-    "ZooKeeper, give "
-    "--server without --config-file, --zoo-cfg or --dir";
+    ": gives no challenge for the login with peer-secret, so it is not a node of Troupe 0.11.0 or later. Check the "
+    "address. For ZooKeeper, give --server without --config-file, --zoo-cfg or --dir";
 
 /// The node's side.
 class operator_challenges {
