@@ -12,8 +12,18 @@ namespace troupe::gateway {
 
 namespace {
 
-bool needs_certificate(const tls::live_certificates& of_port) {
-  return (SSL_CTX_get_verify_mode(of_port.context().get()) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0;
+bool needs_certificate(const SSL_CTX& of_port) {
+  return (SSL_CTX_get_verify_mode(&of_port) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0;
+}
+
+/// Null if the port still admits the connection. The text also goes to `troupe why`, which needs no login, so it does not name the
+/// certificate.
+const char* reason_to_drop(const SSL& ssl, const SSL_CTX& of_port) {
+  if (SSL_get0_peer_certificate(&ssl) == nullptr && needs_certificate(of_port))
+    return "it has no certificate, and the port now needs one (tls-client-certificates)";
+  if (tls::is_revoked(ssl)) return "its certificate has been revoked (tls-crl)";
+  if (tls::has_lost_ca(ssl, of_port)) return "the CA of its certificate is no longer trusted (tls-ca)";
+  return nullptr;
 }
 
 }  // namespace
@@ -34,8 +44,8 @@ void certificate_watch::on_tick() {
     lists_ = std::move(current);
     next_to_check_ = 0;
   }
-  if (has_kept_client_without_certificate_ && needs_certificate(*port_.opts.certificates)) {
-    has_kept_client_without_certificate_ = false;
+  if (auto current = port_.opts.certificates->context(); current != context_) {
+    context_ = std::move(current);
     next_to_check_ = 0;
   }
   const auto now_s = std::time(nullptr);
@@ -63,18 +73,9 @@ bool certificate_watch::visit_some(std::size_t& next, const std::function<void(c
 }
 
 bool certificate_watch::drop_if_refused(connection& conn) {
-  if (SSL_get0_peer_certificate(conn.secured->ssl()) == nullptr) {
-    if (!needs_certificate(*port_.opts.certificates)) {
-      has_kept_client_without_certificate_ = true;
-      return false;
-    }
-    connections_.refuse(conn, "it has no certificate, and the port now needs one (tls-client-certificates)");
-    return true;
-  }
-  if (!tls::is_revoked(*conn.secured->ssl())) return false;
-  // The text also goes to `troupe why`, which needs no login. So it does not name the certificate.
-  connections_.refuse(conn, "its certificate has been revoked (tls-crl)");
-  return true;
+  const auto* reason = reason_to_drop(*conn.secured->ssl(), *port_.opts.certificates->context());
+  if (reason != nullptr) connections_.refuse(conn, reason);
+  return reason != nullptr;
 }
 
 void certificate_watch::count_if_expiring(const connection& conn, std::int64_t now_s) {

@@ -1,6 +1,9 @@
 #pragma once
-/// Examines the certificates of a gateway's TLS connections. It closes a connection whose certificate has been revoked, or that lacks
-/// one which a reload has made necessary. It counts those whose certificate expires soon. A pass over many connections takes several steps.
+/// Examines the certificates of a gateway's TLS connections. It closes a connection whose certificate has been revoked, whose CA is no
+/// longer trusted, or that lacks a certificate which a reload has made necessary. It counts those whose certificate expires soon.
+/// A pass over many connections takes several steps.
+
+#include <openssl/types.h>
 
 #include <cstdint>
 #include <functional>
@@ -37,8 +40,8 @@ class certificate_watch {
   port_context& port_;
   connection_manager& connections_;
   std::shared_ptr<const tls::revocation_lists> lists_;  ///< for which the last check has begun
+  std::shared_ptr<SSL_CTX> context_;                    ///< likewise
   std::optional<std::size_t> next_to_check_;
-  bool has_kept_client_without_certificate_ = false;  ///< since the last check for such clients has begun
   std::size_t next_to_count_ = 0;
   expiring_clients found_;  ///< in the current pass
 };

@@ -76,7 +76,7 @@ finding expiring_certificate(const node_report& report, const node_commands& nod
   for (const auto& file : report.deployed.issued_certificates) commands.push_back(renewal_command(file));
   found.remedies.push_back(
       {"Renew it; the server log names the file. The node loads the new file without a restart.",
-       commands.empty() ? "troupe certs --dir=CA_DIR NAME" : node.on_node(joined(commands, " && ")),
+       commands.empty() ? "troupe certs --dir=CA_DIR --server-auth NAME" : node.on_node(joined(commands, " && ")),
        {action::renew_certificate, {report.id}}});
   return found;
 }
@@ -111,7 +111,7 @@ finding rejected_revocation_list(const node_report& report) {
                 node_text(report.id) + " keeps its former revocations until it restarts: " + report.tls.crl_problem};
   found.remedies.push_back(
       {"Put the current list of each CA into that file. The node loads it without a restart. If you want to take those "
-       "revocations back, restart the node.",
+       "revocations back, reload the node once without `tls-crl`.",
        "",
        {action::decide}});
   return found;

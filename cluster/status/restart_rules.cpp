@@ -69,7 +69,12 @@ stop_verdict with_restart_check(stop_verdict verdict, const ensemble_view& view,
   if (!verdict.safe || result == nullptr) return verdict;
   // A follower that only the leader refuses finds the others serving, so it stays outside too.
   const bool leader_refuses = std::ranges::count(result->refusals, view.leader(), &peer_refusal::peer) != 0;
-  if (result->error.empty() && !is_locked_out(view, id) && !leader_refuses) return verdict;
+  if (result->error.empty() && !is_locked_out(view, id) && !leader_refuses) {
+    // The node keeps the revocations that its file lacks only in memory.
+    const auto& problem = view.report_of(id)->tls.crl_problem;
+    if (problem.empty()) return verdict;
+    return {.reason = "a restart would take revocations back: " + problem, .cannot_return = true};
+  }
   return {.reason = result->error.empty() ? "it could not rejoin: " + refusals_text(result->refusals)
                                           : "it would not start again: " + result->error,
           .cannot_return = true};

@@ -40,7 +40,10 @@ int index_of_trust() {
   return index;
 }
 
-using admitted_chain = std::vector<certificate_id>;
+struct admitted_chain {
+  std::vector<certificate_id> ids;
+  std::string trusted_ca;  ///< its fingerprint
+};
 
 int index_of_admitted_chain() {
   const auto release = [](void*, void* owned, CRYPTO_EX_DATA*, int, long, void*) {
@@ -48,6 +51,12 @@ int index_of_admitted_chain() {
   };
   static const int index = SSL_get_ex_new_index(0, nullptr, nullptr, nullptr, release);
   return index;
+}
+
+/// Null if the other end has presented no certificate.
+const admitted_chain* admitted_chain_of(const SSL& ssl) {
+  if (SSL_get0_peer_certificate(&ssl) == nullptr) return nullptr;
+  return static_cast<const admitted_chain*>(SSL_get_ex_data(&ssl, index_of_admitted_chain()));
 }
 
 certificate_ptr share_certificate(X509* certificate) {
@@ -112,22 +121,34 @@ std::vector<certificate_id> ids_of(const std::vector<certificate_ptr>& certifica
 bool admit_chain(SSL& ssl, const std::vector<certificate_ptr>& chain, const std::string& trusted_ca) {
   const auto& known = trust_of(*SSL_get_SSL_CTX(&ssl));
   if (!known.revoked) return true;
-  auto ids = std::make_unique<admitted_chain>(ids_of(chain));
+  auto admitted = std::make_unique<admitted_chain>(ids_of(chain), trusted_ca);
+  auto& ids = admitted->ids;
   if (const auto above = known.chains_of_cas.find(trusted_ca); above != known.chains_of_cas.end())
-    ids->insert(ids->end(), above->second.begin(), above->second.end());
-  if (known.revoked->current()->revokes_any(*ids)) return false;
+    ids.insert(ids.end(), above->second.begin(), above->second.end());
+  if (known.revoked->current()->revokes_any(ids)) return false;
   // A full handshake may follow a ticket that OpenSSL has rejected after this check.
   const auto* of_ticket = static_cast<admitted_chain*>(SSL_get_ex_data(&ssl, index_of_admitted_chain()));
-  if (SSL_set_ex_data(&ssl, index_of_admitted_chain(), ids.get()) != 1) return false;
-  [[maybe_unused]] const auto* owned_by_connection = ids.release();
+  if (SSL_set_ex_data(&ssl, index_of_admitted_chain(), admitted.get()) != 1) return false;
+  [[maybe_unused]] const auto* owned_by_connection = admitted.release();
   delete of_ticket;
   return true;
 }
 
 bool is_revoked(const SSL& ssl) {
-  const auto* ids = static_cast<const admitted_chain*>(SSL_get_ex_data(&ssl, index_of_admitted_chain()));
-  return ids != nullptr && SSL_get0_peer_certificate(&ssl) != nullptr &&
-         trust_of(*SSL_get_SSL_CTX(&ssl)).revoked->current()->revokes_any(*ids);
+  const auto* admitted = admitted_chain_of(ssl);
+  return admitted != nullptr && trust_of(*SSL_get_SSL_CTX(&ssl)).revoked->current()->revokes_any(admitted->ids);
+}
+
+bool has_lost_ca(const SSL& ssl, const SSL_CTX& current) {
+  const auto* admitted = admitted_chain_of(ssl);
+  const auto& now = trust_of(current);
+  if (admitted == nullptr || now.chains_of_cas.contains(admitted->trusted_ca)) return false;
+  const auto& then = trust_of(*SSL_get_SSL_CTX(&ssl)).authorities;
+  const auto former = std::ranges::find(then, admitted->trusted_ca, [](const auto& ca) { return fingerprint_of(*ca); });
+  return former == then.end() || std::ranges::none_of(now.authorities, [&](const certificate_ptr& ca) {
+           return X509_subject_name_cmp(ca.get(), former->get()) == 0 &&
+                  EVP_PKEY_eq(X509_get0_pubkey(ca.get()), X509_get0_pubkey(former->get())) == 1;
+         });
 }
 
 void attach_trust(SSL_CTX& context, trust known) {

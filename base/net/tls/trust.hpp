@@ -39,6 +39,10 @@ bool admit_chain(SSL&, const std::vector<certificate_ptr>& chain, const std::str
 /// Whether the current lists name a certificate that the handshake of this connection has admitted. It only looks up numbers.
 bool is_revoked(const SSL&);
 
+/// Whether the port's `current` context no longer trusts the CA by which the handshake of this connection has admitted a certificate.
+/// A renewed certificate of that CA, with the same name and key, counts as the same CA.
+bool has_lost_ca(const SSL&, const SSL_CTX& current);
+
 /// Makes the context the owner, and applies the revocation lists in each handshake.
 void attach_trust(SSL_CTX&, trust);
 /// Of a context that `load` has made.

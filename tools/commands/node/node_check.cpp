@@ -7,17 +7,22 @@
 #include <iostream>
 
 #include "actors/mirror/login_guard.hpp"
+#include "base/base64.hpp"
 #include "base/net/kerberos/environment.hpp"
 #include "base/printable.hpp"
+#include "cluster/status/codec.hpp"
 #include "cluster/status/wording.hpp"
 #include "migration/mirror/note.hpp"
+#include "persistence/directory/pause.hpp"
 #include "server/check/restart_check.hpp"
 #include "server/check/service_job.hpp"
 #include "server/check/service_user.hpp"
 #include "server/config/mirror_config.hpp"
 #include "server/config/service_paths.hpp"
+#include "server/node/local_status.hpp"
 #include "server/node/start_record.hpp"
 #include "tools/commands/commands.hpp"
+#include "tools/commands/node/process.hpp"
 
 namespace troupe::tools {
 
@@ -62,7 +67,7 @@ std::optional<actors::service_user> user_of_node(const node_check_options& optio
   }
   if (::geteuid() != 0 || actors::is_service_job()) return std::nullopt;
   // The node has created its lock file, whereas the directory may be a volume that belongs to root.
-  struct stat lock {};
+  struct stat lock{};
   if (::stat((config.data_dir / "lock").c_str(), &lock) != 0) return std::nullopt;
   return actors::find_user(std::to_string(lock.st_uid)).value_or(actors::service_user{"", lock.st_uid, lock.st_gid});
 }
@@ -77,6 +82,17 @@ std::string mirror_obstacle_of(const node_config& config) {
   return guard.obstacle();
 }
 
+/// Why the running node keeps revocations that a start would not find in `tls-crl`. Empty if it keeps none.
+std::string rejection_of_revocation_list(const node_config& config) {
+  const auto& file = config.tls.revocation_lists;
+  if (file.empty() || !persistence::is_used_by_node(config.data_dir)) return {};
+  const auto text = actors::read_local_status(read_pid(config.data_dir / "lock"));
+  if (!text) return {};
+  const auto view = status::decode_status(shared_bytes::copy_of(from_base64(*text).value_or(""))).view;
+  const auto* report = view.report_of(view.self);
+  return report != nullptr && report->tls.crl_file == file ? report->tls.crl_problem : "";
+}
+
 void print_check_problems(const actors::check_result& result) {
   for (const auto& error : result.errors) complain(error);
   for (const auto& error : result.repository_errors) complain(error);
@@ -85,8 +101,9 @@ void print_check_problems(const actors::check_result& result) {
   for (const auto& warning : result.certificate_warnings) complain("warning: " + warning);
 }
 
-std::string check_verdict(const actors::check_result& result, bool serves_clients) {
+std::string check_verdict(const actors::check_result& result, bool serves_clients, bool keeps_revocations) {
   if (!result.errors.empty()) return "the node would not start with these files";
+  if (!keeps_revocations) return "the node would start, but would admit revoked certificates";
   if (result.is_locked_out) return "the node would start, but could not rejoin";
   if (!result.refusals.empty()) return "the node would start, but could not connect to all peers";
   if (!serves_clients) return "the node would start, but would serve no client";
@@ -154,6 +171,7 @@ int check_node(node_source source, const node_check_options& options) {
   spdlog::set_level(spdlog::level::off);  // The code of the start logs its progress.
 
   const actors::check_options how{.asks_peers = !options.skips_peers, .loads_plugins = true};
+  const auto rejection = rejection_of_revocation_list(config);
   // The node's user may control the code of the plug-ins, so the process drops root's privileges permanently.
   if (const auto user = user_of_node(options, config); user && user->id != ::geteuid()) actors::become(*user);
   const auto load = [&] {
@@ -165,11 +183,14 @@ int check_node(node_source source, const node_check_options& options) {
 
   print_check_problems(result);
   if (!mirror_obstacle.empty()) complain(mirror_obstacle);
+  if (result.errors.empty() && !rejection.empty())
+    complain(rejection + ". Put the current list of each CA into that file");
   for (const auto& [peer, reason] : result.unchecked)
     std::cout << status::node_text(peer) << " is unchecked: " << printable(reason) << "\n";
-  std::cout << printable(source.file().string()) << ": " << check_verdict(result, mirror_obstacle.empty()) << std::endl;
+  std::cout << printable(source.file().string()) << ": "
+            << check_verdict(result, mirror_obstacle.empty(), rejection.empty()) << std::endl;
   if (!result.errors.empty()) return 2;
-  return result.passes() && mirror_obstacle.empty() && std::cout ? 0 : 1;
+  return result.passes() && mirror_obstacle.empty() && rejection.empty() && std::cout ? 0 : 1;
 }
 
 }  // namespace troupe::tools
