@@ -1,6 +1,7 @@
 #include "server/config/configuration_reader.hpp"
 
 #include <algorithm>
+#include <array>
 #include <caf/actor_system_config.hpp>
 #include <caf/config_value.hpp>
 #include <optional>
@@ -178,6 +179,24 @@ class reader {
                                        port + " to keep it");
   }
 
+  /// Whoever sets one of these keys expects the node to refuse some clients.
+  void check_protections_apply() {
+    auto& c = result_.config;
+    const auto refuse = [&](const std::string& key, const std::string& what) {
+      c.origin.unsafe_settings.push_back(lines_.place(file_, "troupe." + key) + ": " + what);
+    };
+    if (set_.contains("tls-client-certificates") && c.tls.of_clients == tls::demand::need && !c.speaks_tls())
+      refuse("tls-client-certificates",
+             "'tls-client-certificates' is \"need\", but no port has TLS, so the node would admit clients without a "
+             "certificate: set 'secure-client-port' and client-port = 0, or remove the key");
+    const auto has_ca = [](const tls::settings* port) { return !port->authorities.empty(); };
+    if (!c.tls.revocation_lists.empty() &&
+        std::ranges::none_of(std::array{&c.tls, &c.link_tls, &c.metrics_tls, &c.mirror_tls}, has_ca))
+      refuse("tls-crl",
+             "'tls-crl' is set, but no port has a CA, so the node would ask no client for a certificate: set 'tls-ca', "
+             "or remove the key");
+  }
+
   /// The HTTP port opens first, so an optional one would take the port from the listener that needs it.
   void drop_optional_http_port_if_taken() {
     auto& c = result_.config;
@@ -208,6 +227,7 @@ class reader {
     }
     check_tls();
     check_plain_port_is_named();
+    check_protections_apply();
     if (c.link_secret.empty() && !c.second_link_secret.empty())
       wrong("troupe.peer-secret-alternative",
             "'peer-secret' is missing: 'peer-secret-alternative' only adds a second secret");

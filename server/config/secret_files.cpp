@@ -1,14 +1,15 @@
 #include "server/config/secret_files.hpp"
 
-#include <spdlog/fmt/fmt.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 #include <set>
 #include <string_view>
 #include <utility>
 
+#include "base/java_properties.hpp"
 #include "base/secret_file.hpp"
 #include "server/config/credentials.hpp"
 #include "server/config/key.hpp"
@@ -25,7 +26,7 @@ struct secret_file {
 /// A container has no other users, and its engine chooses the mode of a mounted secret. systemd mounts /etc read-only for a service
 /// too, but the other users of that machine still reach the file.
 bool is_read_only_mount_of_container(const std::filesystem::path& file) {
-  struct statvfs mount {};
+  struct statvfs mount{};
   return std::getenv("INVOCATION_ID") == nullptr && ::statvfs(file.c_str(), &mount) == 0 &&
          (mount.f_flag & ST_RDONLY) != 0;
 }
@@ -39,6 +40,17 @@ bool file_contains(const std::filesystem::path& file, const std::string& passwor
   }
 }
 
+/// Whether the configuration file has a part of a password of the JAAS file. Its other properties are paths or names.
+bool has_jaas_password(const node_config& config, const std::filesystem::path& jaas, const tree::sasl_users& users) {
+  return std::ranges::any_of(config.jaas_properties, [&](const std::string& definition) {
+    const auto property = split_definition(definition);
+    const auto has_value = [&](const auto& user) { return user.second.contains(property.value); };
+    // The configuration file may have the value with escapes, so this looks for the name.
+    return !property.value.empty() && std::ranges::any_of(users, has_value) &&
+           file_contains(jaas, "${" + property.key + "}") && file_contains(config.origin.file, property.key + "=");
+  });
+}
+
 void add_logins(const node_config& config, std::vector<secret_file>& to) {
   try {
     // A JAAS file for Kerberos holds no password, and only names the keytab.
@@ -48,6 +60,9 @@ void add_logins(const node_config& config, std::vector<secret_file>& to) {
     const auto peers = peer_credentials_of(config);
     if (peers.keytab.empty()) to.push_back({config.link_secret, "the peer secret", "peer-secret"});
     to.push_back({peers.keytab, "Kerberos keys", "peer-secret"});
+    if (has_jaas_password(config, config.sasl_users, server.users) ||
+        has_jaas_password(config, config.link_secret, peers.users))
+      to.push_back({config.origin.file, "a password in 'jaas-properties'", "jaas-properties"});
   } catch (const std::runtime_error&) {
     return;  // The check before the start reports a JAAS file that cannot be used.
   }
@@ -81,9 +96,7 @@ std::vector<secret_file> secret_files_of(const node_config& config) {
   return files;
 }
 
-}  // namespace
-
-bool is_readable_by_all(const std::filesystem::path& file) {
+bool permits_others(const std::filesystem::path& file, std::filesystem::perms access) {
   using std::filesystem::perms;
   std::error_code failed;
   const auto canonical = std::filesystem::canonical(file, failed);
@@ -93,7 +106,13 @@ bool is_readable_by_all(const std::filesystem::path& file) {
   };
   for (auto directory = canonical.parent_path(); directory.has_relative_path(); directory = directory.parent_path())
     if (!permits(directory, perms::others_exec)) return false;
-  return permits(canonical, perms::others_read);
+  return permits(canonical, access);
+}
+
+}  // namespace
+
+bool is_readable_by_all(const std::filesystem::path& file) {
+  return permits_others(file, std::filesystem::perms::others_read);
 }
 
 bool has_passwords(const node_config& config) {
@@ -111,7 +130,9 @@ std::vector<secret_file> exposed_among_secrets(const node_config& config) {
     std::error_code failed;
     const auto canonical = std::filesystem::canonical(file, failed);
     if (failed || !std::filesystem::is_regular_file(canonical, failed)) continue;
-    if (!seen.insert(canonical).second || !is_readable_by_all(canonical)) continue;
+    // Whoever can write the file can choose the secret.
+    constexpr auto access = std::filesystem::perms::others_read | std::filesystem::perms::others_write;
+    if (!seen.insert(canonical).second || !permits_others(canonical, access)) continue;
     if (is_read_only_mount_of_container(canonical)) continue;
     exposed.push_back({file, holds, key});
   }
@@ -130,9 +151,10 @@ std::vector<std::string> exposed_secret_files(const node_config& config) {
   std::vector<std::string> errors;
   for (const auto& [file, holds, key] : exposed_among_secrets(config)) {
     errors.push_back(
-        fmt::format("{} holds {}, but all users of this machine can read it: make the node's user its owner, and "
-                    "remove the permission with `chmod o-r`. If others have used this machine, replace the secret too",
-                    file.string(), holds));
+        std::format("{} holds {}, but all users of this machine can {} it: make the node's user its owner, and remove "
+                    "the permission with `chmod o-rw`. In a container, you can mount the file read-only instead. If "
+                    "others have used this machine, replace the secret too",
+                    file.string(), holds, is_readable_by_all(file) ? "read" : "write"));
   }
   return errors;
 }

@@ -109,18 +109,39 @@ void translate_four_letter_words(translation& to) {
   to.set_list("four-letter-words", words, key);
 }
 
-/// ZooKeeper's system properties that a shell script mentions outside its comment lines. A value ends at a blank or a quote.
-std::vector<java_property> properties_in_script(const std::string& script) {
-  std::vector<java_property> found;
-  std::istringstream lines(script);
+/// The text of a shell script without its comments. A line that begins with # is dropped also within quotes, where it shows that the
+/// author does not want its flags.
+std::string read_script(const std::filesystem::path& file) {
+  std::string code;
+  char quote = 0;
+  std::istringstream lines(read_configuration_file(file).text);
   for (std::string line; std::getline(lines >> std::ws, line);) {
     if (line.starts_with('#')) continue;
-    for (auto at = line.find("-D"); at != std::string::npos; at = line.find("-D", at + 2)) {
-      auto one = split_definition(line.substr(at + 2, line.find_first_of(" \t\r\"'", at) - at - 2));
-      const auto* row = find_row(one.key);
-      if (one.key.starts_with("zookeeper.") || (row != nullptr && row->what == verdict::honoured))
-        found.push_back(std::move(one));
+    std::size_t end = 0;
+    for (bool begins_word = true; end < line.size(); ++end) {
+      const char letter = line[end];
+      if (letter == '#' && begins_word) break;
+      if (letter == '\\' && quote != '\'')
+        ++end;
+      else if (letter == quote)
+        quote = 0;
+      else if (quote == 0 && (letter == '"' || letter == '\''))
+        quote = letter;
+      begins_word = quote == 0 && (letter == ' ' || letter == '\t' || letter == ';');
     }
+    code.append(line, 0, end).push_back('\n');
+  }
+  return code;
+}
+
+/// ZooKeeper's system properties that a text mentions. A value ends at a blank or a quote.
+std::vector<java_property> properties_in_text(const std::string& text) {
+  std::vector<java_property> found;
+  for (auto at = text.find("-D"); at != std::string::npos; at = text.find("-D", at + 2)) {
+    auto one = split_definition(text.substr(at + 2, text.find_first_of(" \t\r\n\"'", at) - at - 2));
+    const auto* row = find_row(one.key);
+    if (one.key.starts_with("zookeeper.") || (row != nullptr && row->what == verdict::honoured))
+      found.push_back(std::move(one));
   }
   return found;
 }
@@ -151,6 +172,7 @@ constexpr restriction restrictions[] = {
     {"admin.serverAddress", "0.0.0.0", "http-address", has_public_admin_port},
     {"admin.forceHttps", "false", "http-tls", has_public_admin_port},
     {"admin.needClientAuth", "false", "http-address", has_public_admin_port},
+    {"admin.snapshot.enabled", "true", "http-snapshot", has_public_admin_port},
 };
 
 /// Null if the property restricts nothing, or if zoo.cfg or --set overrides it.
@@ -166,7 +188,7 @@ const restriction* lost_restriction(const translation& to, const java_property& 
 
 void report_unread_flags_in(translation& to, const std::string& place, const std::string& text) {
   std::string missing;
-  for (const auto& unread : properties_in_script(text)) {
+  for (const auto& unread : properties_in_text(text)) {
     if (to.flags().contains(unread.key)) continue;
     if (const auto* lost = lost_restriction(to, unread))
       to.unsafe_settings.push_back(fmt::format(
@@ -186,10 +208,10 @@ void report_unread_flags_in(translation& to, const std::string& place, const std
 void report_unread_flags(translation& to) {
   for (const auto* file : {"java.env", "zookeeper-env.sh", "environment"}) {
     const auto script = to.directory() / file;
-    report_unread_flags_in(to, script.string(), read_configuration_file(script).text);
+    report_unread_flags_in(to, script.string(), read_script(script));
   }
   if (const auto* debian = "/etc/default/zookeeper"; to.directory().string().starts_with("/etc/zookeeper/"))
-    report_unread_flags_in(to, debian, read_configuration_file(debian).text);
+    report_unread_flags_in(to, debian, read_script(debian));
   for (const auto* variable : {"JAVA_OPTS", "KAFKA_OPTS", "EXTRA_ARGS", "SERVER_JVMFLAGS", "JVMFLAGS"})
     if (const char* value = std::getenv(variable)) report_unread_flags_in(to, variable, value);
 }

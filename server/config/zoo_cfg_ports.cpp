@@ -83,7 +83,9 @@ void translate_client_tls(translation& to, const ensemble_facts& self) {
                 "secureClientPortAddress");
   }
   const auto demand = lower_case(to.text("ssl.clientAuth", "need"));
-  to.set_text("tls-client-certificates", demand, "ssl.clientAuth");
+  // A node refuses an explicit "need" without a TLS port. With a CA, that value is the default.
+  const bool is_closed = !shares_port && to.overridden_number("secure-client-port").value_or(*port) == 0;
+  if (!is_closed || demand != "need") to.set_text("tls-client-certificates", demand, "ssl.clientAuth");
   const bool has_server_store = !to.text("ssl.server.trustStore.location").empty();
   // If ssl.server.trustStore is set, only ZooKeeper's clients use ssl.trustStore. So its password does not apply either.
   const std::string unused_store = has_server_store ? "ssl." : "ssl.server.";

@@ -11,7 +11,7 @@ import unittest.mock
 
 import harness
 import raw_client as raw
-from certificate_case import CertificateTest
+from certificate_case import CA, CertificateTest
 from kazoo.client import KazooClient
 from zoo_servers import SUPER_DIGEST, SUPERUSER
 
@@ -29,6 +29,11 @@ class Doors(CertificateTest):
     def assert_passes(self, file, *flags):
         code, _, errors = self.check(file, *flags)
         self.assertEqual(code, 0, errors)
+
+    def assert_refused_by_check(self, file, text):
+        code, _, errors = self.check(file)
+        self.assertEqual(code, 2, errors)
+        self.assertIn(text, errors)
 
     def zoo_cfg(self, lines=""):
         return self.write(f"dataDir={self.dir}/zoo\nclientPort={self.port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n{lines}", "zoo.cfg")
@@ -88,6 +93,50 @@ class Refusals(Doors):
         self.assertEqual(refused(0o755, 0o644), names)
         self.assertEqual(refused(0o755, 0o440), [])  # as the Helm chart mounts them
         self.assertEqual(refused(0o750, 0o644), [])
+
+    def test_a_secret_that_all_users_can_write_is_refused(self):
+        self.open_directory()
+        self.write("a secret of the ensemble", "secret").chmod(0o602)
+        self.assert_refused_by_check(self.configure('peer-secret = "secret"'), "can write it")
+
+    def test_the_refusal_of_a_readable_secret_names_the_remedy_for_a_container(self):
+        self.open_directory()
+        self.write("a secret of the ensemble", "secret").chmod(0o644)
+        self.assert_refused_by_check(self.configure('peer-secret = "secret"'), "mount the file read-only")
+
+    def test_a_password_in_jaas_properties_is_a_secret_and_another_property_is_not(self):
+        self.open_directory()
+        self.write(users(ann="${password}"), "jaas").chmod(0o600)
+        file = self.configure('sasl-users = "jaas"\njaas-properties = ["password=hunter2"]')
+        file.chmod(0o644)
+        self.assert_refused_by_check(file, "holds a password in 'jaas-properties'")
+        self.write(users(ann="hunter2"), "jaas").chmod(0o600)
+        file = self.configure('sasl-users = "jaas"\njaas-properties = ["node=2"]')
+        file.chmod(0o644)
+        self.assert_passes(file)
+
+    def test_a_protection_that_applies_to_no_port_is_refused(self):
+        self.assert_refused_by_check(self.configure('tls-client-certificates = "need"'), "no port has TLS")
+        self.assert_passes(self.configure('tls-client-certificates = "none"'))
+        crl = f'tls-crl = "{self.revocation_list("issuing")}"\n'
+        self.assert_refused_by_check(self.configure(self.with_tls("node.pem", crl)), "no port has a CA")
+        self.assert_passes(self.configure(crl + self.members() + 'peer-tls-certificate = "node.pem"\npeer-tls-ca = "issuing.crt"'))
+        self.assert_passes(self.zoo_cfg(f"secureClientPort={self.secure}\nssl.keyStore.location=node.pem\nssl.trustStore.location=issuing.crt\n"),
+                           "--set=secure-client-port=0")
+
+    def test_a_restriction_in_a_comment_at_the_end_of_a_line_is_skipped(self):
+        flag = "-Dzookeeper.sessionRequireClientSASLAuth=true"
+        for script, code in ((f'JVMFLAGS="-Xmx1g" # {flag}', 0), (f"JVMFLAGS=-Xmx1g;# {flag}", 0), (f'A=1 # do not\'t\nB="\n-Xmx1g" # {flag}', 0),
+                             (f'JVMFLAGS="-Da=b #c {flag}"', 2), (f'JVMFLAGS="\n-Da=b #c {flag}"', 2), (f"JVMFLAGS=-Da=b#c\\ #\\ {flag}", 2)):
+            self.write(script + "\n", "java.env")
+            self.assertEqual(self.check(self.zoo_cfg())[0], code, script)
+
+    def test_a_snapshot_command_that_java_env_turns_off_stops_the_start(self):
+        self.write("JVMFLAGS=-Dzookeeper.admin.snapshot.enabled=false\n", "java.env")
+        file = self.write("dataDir=zoo\nclientPort=2181\nadmin.serverPort=8081", "zoo.cfg")
+        code, _, errors = harness.run("node", f"--zoo-cfg={file}", "--print-config")
+        self.assertEqual(code, 2)
+        self.assertIn("--set=http-snapshot", errors)
 
     def test_only_the_files_that_a_zoo_cfg_names_are_exempt(self):
         self.open_directory()
@@ -222,6 +271,27 @@ class RunningNode(Doors):
         resumed = {"session": owner.session, "password": owner.password}
         self.assertEqual(connect("node.pem", **resumed).session, 0)
         self.assertEqual(connect("app.pem", **resumed).session, owner.session)
+
+    def test_the_connections_of_a_removed_ca_are_closed_and_those_of_a_renewed_ca_stay(self):
+        self.make("other", None, CA)
+        self.make("foreign", "other")
+        self.join("trusted.crt", "issuing.crt", "other.crt")
+        self.start(self.with_tls("node.pem", 'tls-ca = "trusted.crt"\nmax-session-timeout = 600s'))
+        clients = {}
+        for name in "app", "foreign":
+            context, session = self.context(shows=name + ".pem"), None
+            for is_resumed in False, True:
+                client = clients[name, is_resumed] = self.secure_session(context, session)
+                client.connect(timeout_ms=600000)
+                self.assertEqual(client.socket.session_reused, is_resumed)
+                session = client.socket.session
+        self.tool("openssl", "req", "-x509", "-key", "issuing.key", "-subj", "/CN=issuing", "-days", "90", "-out", "renewed.crt", *CA)
+        self.join("trusted.crt", "renewed.crt")
+        self.reload()
+        for is_resumed in False, True:
+            self.assertTrue(clients["foreign", is_resumed].is_closed())
+        for is_resumed in False, True:
+            self.assertEqual(clients["app", is_resumed].request(raw.EXISTS, raw.path_and_watch("/"))[0], 0)
 
     def test_a_reload_closes_the_connections_of_removed_users_and_superusers(self):
         self.write(users(ann="a", bob="b", root="r", chief="c"), "jaas")
