@@ -8,6 +8,7 @@ import subprocess
 import threading
 
 import harness
+from status_reads import wait_for_finding
 
 
 class Automation(harness.CommandTest):
@@ -36,7 +37,8 @@ class Automation(harness.CommandTest):
         self.assert_refused(harness.run(*sync, alone.replace("127.0.0.1", "127.0.0.2")), "troupe member address 1")
         self.assertIn("would be removed: nodes 2 and 3", nodes.tool(*sync, alone, "--dry-run"))
         self.assertIn("unchanged", nodes.tool(*sync))
-        self.assertIn("removed: nodes 2 and 3", nodes.tool(*sync, alone))
+        self.assert_refused(harness.run(*sync, alone), "nodes 2 and 3", "--yes")
+        self.assertIn("removed: nodes 2 and 3", nodes.tool(*sync, alone, "--yes"))
         nodes.kill(2)
         nodes.kill(3)
         self.assertIn("unchanged", nodes.tool(*sync, "--remove-only"))
@@ -46,6 +48,13 @@ class Automation(harness.CommandTest):
         nodes.restart(2)
         nodes.restart(3)
         self.assertEqual(re.findall(r"(?m)^(\d)  voter", self.finish(growing)), ["1", "2", "3"])
+
+    def test_member_sync_removes_a_voter_that_is_down_without_consent(self):
+        nodes = self.nodes
+        nodes.kill(3)
+        wait_for_finding(self.config(1), "node-down")
+        kept = ", ".join(f'{{id = {node}, address = "127.0.0.1:{nodes.base_port + 499 + node}"}}' for node in (1, 2))
+        self.assertIn("removed: node 3", nodes.tool("member", "sync", self.config(1), f"--set=members=[{kept}]"))
 
     def wipe_node_1_and_make_it_the_only_member(self):
         """Leaves all nodes down. Returns the option that names the former members."""

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <format>
 #include <fstream>
 #include <iostream>
 #include <map>
@@ -47,7 +48,7 @@ struct member_options {
   ensemble_options where;
   int id = 0;
   std::string address, clients;
-  bool observer = false, remove_only = false, dry_run = false;
+  bool observer = false, remove_only = false, dry_run = false, yes = false;
   bool json = false;
   std::optional<std::uint32_t> weight, group;
   int patience_s = 60;
@@ -238,6 +239,19 @@ std::optional<status::ensemble_view> view_at(const ensemble_options& server) {
   }
 }
 
+/// An outdated file is the usual reason why a working voter is missing from it. Without a status, every voter counts as working.
+void require_consent_to_removals(const member_options& o, const zab::membership& now, std::vector<node_id> removed) {
+  std::erase_if(removed, [&](node_id id) { return !now.votes(id); });
+  if (o.yes || removed.empty()) return;
+  if (const auto view = view_at(o.where); view && view->self != 0)
+    std::erase_if(removed, [&](node_id id) { return view->is_down(id); });
+  if (removed.empty()) return;
+  throw usage_error(std::format(
+      "nothing was changed: `members` of {} lacks voters that are not known to be down: {}. If the file is outdated, "
+      "correct it. To remove these voters, add --yes",
+      o.where.node.file().string(), status::nodes_text(removed)));
+}
+
 /// A session shows only the ensemble of the server that happens to answer, so this check asks each server for its ensemble id.
 class same_ensemble_check {
  public:
@@ -319,6 +333,7 @@ std::optional<std::string> try_sync(const member_options& o, const client_option
   if (!plan.refusal.empty() && !config.reconfig) return leave_to_nodes(plan.refusal);
   if (!plan.refusal.empty()) throw usage_error("nothing was changed: " + plan.refusal);
   if (!plan.is_done() && !o.dry_run) {
+    require_consent_to_removals(o, now, plan.removed);
     const auto error =
         call(to, zkclient::requests::reconfig("", "", members::to_lines(plan.members), now.version)).error;
     if (error == zk::err::no_auth || error == commit::reconfig_disabled) return leave_to_nodes(why_refused(error));
@@ -492,6 +507,7 @@ run_command add_member(CLI::App& app) {
                           "Prints `unchanged` if it already is.",
                           false);
   syncing->add_flag("--remove-only", options->remove_only, "only removes the nodes that `members` does not list");
+  syncing->add_flag("--yes", options->yes, "also removes voters that are connected");
   syncing->add_flag("--dry-run", options->dry_run, "only prints what would change");
   syncing->add_option("--wait", options->patience_s, "how long to wait for a leader and for new voters (default: 60)")
       ->type_name("SECONDS");
