@@ -70,9 +70,6 @@ print_status() {
   # For a node with only a TLS port, `zkServer.sh status` also prints the report of `troupe status`, because existing scripts may parse it.
   [[ $port != 0 || $program != zkServer.sh ]] || troupe status "${node_options[@]}" || true
   print_mode || return 1
-  [ -e "$open_root_mark" ] || return 0
-  warn "the root znode is not restricted to ZOO_SERVER_USERS yet"
-  return 1
 }
 
 # Like Bitnami's healthcheck.sh, this needs no quorum.

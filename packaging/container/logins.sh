@@ -3,9 +3,8 @@
 # shellcheck disable=SC2034,SC2154  # The entry point sources this file, and its parts share their variables.
 
 jaas_property=java.security.auth.login.config
-# locate_files sets these two if the variables configure the node.
+# locate_files sets this if the variables configure the node.
 jaas_file=
-open_root_mark=
 
 # Sets users and passwords from the variables that $1 and $2 name.
 read_logins() {
@@ -59,8 +58,6 @@ write_jaas_file() {
   text=$(print_jaas_file) || exit
   rm -f "$jaas_file"
   [ -z "$text" ] || (umask 077 && printf '%s\n' "$text" > "$jaas_file")
-  ! is_yes ZOO_ENABLE_AUTH || is_any_set ZOO_SERVER_USERS ||
-    warn "ZOO_ENABLE_AUTH protects nothing without users, as in Bitnami's image: set ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS"
 }
 
 has_client_logins() {
@@ -72,55 +69,41 @@ take_anonymous_login() {
   has_setting sessionRequireClientSASLAuth || settings[sessionRequireClientSASLAuth]=true
 }
 
-# With ALLOW_ANONYMOUS_LOGIN=no, the node must demand a login or a certificate, from whichever source. The node's arguments follow.
+# Whether the configuration $1 demands a login or a certificate.
+demands_login() {
+  grep -q '^enforce-auth-schemes = \["' <<< "$1" || [ "$(grep -cxE '(client|actor)-port = 0|tls-client-certificates = "need"' <<< "$1")" = 3 ]
+}
+
+# Whether the configuration $1 has SASL users from another source than the variables, such as a JAAS file that JVMFLAGS names.
+has_other_logins() {
+  grep -E '^(sasl-users|kerberos-keytab) = ".+"' <<< "$1" | grep -qvxF "sasl-users = \"$jaas_file\""
+}
+
+# With ALLOW_ANONYMOUS_LOGIN=no, the node must demand a login or a certificate, from whichever source. With ZOO_ENABLE_AUTH=yes, it
+# must at least have users. The node's arguments follow.
 refuse_anonymous_access() {
-  is_no ALLOW_ANONYMOUS_LOGIN || return 0
-  local config
+  local config lacks_users=
+  ! is_yes ZOO_ENABLE_AUTH || has_client_logins || lacks_users=true
+  is_no ALLOW_ANONYMOUS_LOGIN || [ -n "$lacks_users" ] || return 0
   # The node reports an invalid configuration itself. Before the import, it would also refuse its usual directory.
   config=$(troupe node "$@" --set=data-dir=unused --print-config 2> /dev/null < /dev/null) || return 0
-  ! grep -q '^enforce-auth-schemes = \["' <<< "$config" || return 0
-  [ "$(grep -cxE '(client|actor)-port = 0|tls-client-certificates = "need"' <<< "$config")" = 3 ] ||
+  ! demands_login "$config" || return 0
+  ! is_no ALLOW_ANONYMOUS_LOGIN ||
     fail "ALLOW_ANONYMOUS_LOGIN forbids clients without a login, but no login is configured, so the node would admit them: set ZOO_ENABLE_AUTH=yes, ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS, or demand a login in the mounted configuration"
+  has_other_logins "$config" ||
+    fail "ZOO_ENABLE_AUTH protects nothing without users: set ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS, or remove the variable"
 }
 
-# Bitnami's image admits clients without a login. It protects a new tree by an ACL, which its first server sets.
-# The mark outlasts a container that ends before the ensemble serves.
-plan_root_protection() {
-  if ! has_client_logins; then
-    rm -f "$open_root_mark"
-  elif [[ ${id:-1} = 1 && ! -e $data_dir/troupe && ! -e $data_dir/version-2 ]]; then
-    echo "The container removes this file when it has restricted the root znode to ZOO_SERVER_USERS." > "$open_root_mark"
-  fi
-}
-
-protect_root() {
-  local users passwords acl path output
+# Bitnami's image admits clients without a login, and protects a new tree by an ACL. Prints that ACL as a value of `bootstrap-acls`.
+print_bootstrap_acls() {
+  local users passwords path user list=
   read_logins ZOO_SERVER_{USERS,PASSWORDS}
-  printf -v acl 'sasl:%s:cdrwa,' "${users[@]}"
   for path in / /zookeeper /zookeeper/quota; do
-    # With the version 0, a node that has lost its volume leaves an ACL alone that somebody has set.
-    output=$(TROUPE_SASL=${users[0]}:${passwords[0]} troupe cli --zoo-cfg="$zoo_cfg" "-D$jaas_property=$jaas_file" \
-      setAcl -v 0 "$path" "${acl%,}" 2>&1) && continue
-    [[ $output != *"version No is not valid"* && $output != *"Insufficient permission"* ]] || continue
-    warn "cannot restrict $path to ZOO_SERVER_USERS yet, and will try again: $output"
-    return 1
-  done
-}
-
-# Runs beside the node that replaces this shell, and ends with it.
-protect_root_once_serving() {
-  [ -e "$open_root_mark" ] || return 0
-  local node=$$
-  (
-    read_client_address
-    while kill -0 $node 2> /dev/null; do
-      if print_mode &> /dev/null; then
-        protect_root && exec rm -f "$open_root_mark"
-        sleep 5
-      fi
-      sleep 0.2
+    for user in "${users[@]}"; do
+      list+=", \"$path=sasl:$user:cdrwa\""
     done
-  ) < /dev/null &
+  done
+  echo "[${list#, }]"
 }
 
 # As in Bitnami's image, the shell logs in as ZOO_CLIENT_USER.

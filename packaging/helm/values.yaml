@@ -80,7 +80,7 @@ service:
   type: ClusterIP
   annotations: {}
   ports: {client: 2181, tls: 3181, actor: 4181}
-  disableBaseClientPort: false  # true: TLS clients only
+  disableBaseClientPort: null  # true: TLS clients only. With tls.client.auth=need, set it to true or false.
   loadBalancerSourceRanges: []
 containerPorts: {client: 2181, tls: 3181}
 actorPort:

@@ -14,7 +14,7 @@ bitnami-auth-off:
   config: [sync-timeout = 10s]
 bitnami-auth-without-users:
   environment: {ZOO_ENABLE_AUTH: "yes"}
-  config: [client-port = 2181]
+  needs: ZOO_ENABLE_AUTH protects nothing without users
 bitnami-solr:
   environment: {ZOO_SERVER_ID: "1", ALLOW_ANONYMOUS_LOGIN: "yes", ZOO_4LW_COMMANDS_WHITELIST: "srvr,mntr,conf,ruok", BITNAMI_DEBUG: "true"}
   healthcheck: {test: "nc -z localhost 2181 || exit -1"}
@@ -61,8 +61,8 @@ bitnami-tls-and-java-agent:
   volumes: ["data{n}:/bitnami/zookeeper"]
   healthcheck: {test: [CMD, /opt/bitnami/scripts/zookeeper/healthcheck.sh]}
   config: [secure-client-port = 3181, 'tls-certificate = "/certs/zoo1.p12"']
-bitnami-client-certificates:
-  environment: {ZOO_TLS_CLIENT_ENABLE: "true", ZOO_TLS_PORT_NUMBER: "2182", ZOO_TLS_CLIENT_AUTH: need, ZOO_ENABLE_AUTH: "yes",
+bitnami-client-certificates:  # The original also has ZOO_ENABLE_AUTH without users.
+  environment: {ZOO_TLS_CLIENT_ENABLE: "true", ZOO_TLS_PORT_NUMBER: "2182", ZOO_TLS_CLIENT_AUTH: need,
                 ZOO_TLS_CLIENT_KEYSTORE_FILE: /certs/zoo1.p12, ZOO_TLS_CLIENT_KEYSTORE_PASSWORD: hunter2,
                 ZOO_TLS_CLIENT_TRUSTSTORE_FILE: /certs/ca.p12, ZOO_TLS_CLIENT_TRUSTSTORE_PASSWORD: hunter2}
   healthcheck: {test: [CMD, /opt/bitnami/zookeeper/bin/zkServer.sh, status]}

@@ -178,6 +178,36 @@ class EntryPoint(ZooCfgTest):
         self.write(f"dataDir={self.dir / OWN}\nclientPort=2182\n", "conf/zoo.cfg")
         self.assert_refused(self.dry_run(ZOO_ENABLE_AUTH="yes"), "ZOO_ENABLE_AUTH=yes is not read")
 
+    def test_zoo_enable_auth_needs_users_from_some_source(self):
+        self.assert_refused(self.dry_run(**self.variables(ZOO_ENABLE_AUTH="yes")), "protects nothing without users")
+        jaas = self.write('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="a"; };', "jaas.conf")
+        self.printed(self.variables(ZOO_ENABLE_AUTH="yes", JVMFLAGS=f"-Djava.security.auth.login.config={jaas}"))
+
+    def test_the_first_transaction_of_a_new_tree_restricts_its_root(self):
+        port = harness.free_ports(1)
+        node = self.launch([self.entrypoint], self.variables(
+            ZOO_PORT=str(port), ZOO_CFG_clientPortAddress="127.0.0.1", ZOO_ENABLE_AUTH="yes", ZOO_SERVER_USERS="ann", ZOO_SERVER_PASSWORDS="a"))
+        harness.wait_until(lambda: "leads epoch" in node.log.read_text(), "the node serves")
+        self.assertRaises(NoAuthError, self.client(port).create, "/anonymous")
+        self.assertEqual([line for line in self.printed(self.variables(ZOO_ENABLE_AUTH="yes", ZOO_SERVER_USERS="ann", ZOO_SERVER_PASSWORDS="a"))
+                          if line.startswith("bootstrap-acls")],
+                         ['bootstrap-acls = ["/=sasl:ann:cdrwa", "/zookeeper=sasl:ann:cdrwa", "/zookeeper/quota=sasl:ann:cdrwa"]'])
+
+    def test_a_mounted_zoo_cfg_gets_the_admin_port_that_the_variables_would_give(self):
+        everywhere, loopback = 'http-address = "0.0.0.0"', 'http-address = "127.0.0.1"'
+        for line, variables, expected in (("", {}, everywhere),
+                                          ("admin.serverAddress=127.0.0.1", {}, loopback),
+                                          ("admin.enableServer=false", {}, "http-port = 0"),
+                                          ("", {"JVMFLAGS": "-Dzookeeper.admin.enableServer=false"}, "http-port = 0"),
+                                          ("", {"KAFKA_OPTS": "-Dzookeeper.admin.enableServer=false"}, loopback),
+                                          ("", {"ZOO_ADMINSERVER_ENABLED": "false"}, loopback),
+                                          ("", {"ALLOW_ANONYMOUS_LOGIN": "yes"}, loopback)):
+            with self.subTest(line=line, variables=variables):
+                self.write(f"dataDir={self.dir / OWN}\nclientPort=2182\n{line}\n", "conf/zoo.cfg")
+                code, out, err = self.dry_run(**variables)
+                self.assertEqual(code, 0, err)
+                self.assertIn(expected, out.splitlines())
+
     def test_bitnamis_logins_protect_the_peers_and_a_new_tree(self):
         base = harness.free_ports(2)
         password = 'hunter"2\\'
@@ -382,7 +412,7 @@ class EntryPoint(ZooCfgTest):
 
     def test_the_health_check_asks_a_mounted_node_conf_that_has_only_a_tls_port(self):
         port = harness.free_ports(1)
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}/etc/troupe", "zoo1")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/etc/troupe", "--server-auth", "zoo1")[0], 0)
         self.write(f'[troupe]\ndata-dir = "{self.dir / OWN}"\nballast = false\nhttp-port = 0\nclient-port = 0\nsecure-client-port = {port}\n'
                    'tls-certificate = "zoo1.pem"\ntls-ca = "ca.pem"\n', "etc/troupe/node.conf")
         self.mount("etc/troupe")
@@ -567,7 +597,7 @@ class EntryPoint(ZooCfgTest):
 
     def test_the_health_check_of_a_node_with_only_a_tls_port_fails_while_only_the_others_serve(self):
         port = harness.free_ports(1)
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}/etc/troupe", "127.0.0.1", "127.0.0.2", "127.0.0.3")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/etc/troupe", "--server-auth", "127.0.0.1", "127.0.0.2", "127.0.0.3")[0], 0)
         members = ", ".join(f'{{id = {node}, address = "127.0.0.{node}:{port + 500}"}}' for node in (1, 2, 3))
 
         def configure(node, name, more=""):

@@ -24,6 +24,9 @@
 {{- if and .service.disableBaseClientPort (not .tls.client.enabled) }}
 {{- fail "service.disableBaseClientPort leaves no client port: set tls.client.enabled" }}
 {{- end }}
+{{- if and .tls.client.enabled (eq .tls.client.auth "need") (not (kindIs "bool" .service.disableBaseClientPort)) }}
+{{- fail "tls.client.auth is need, but the port without TLS would admit clients without a certificate: set service.disableBaseClientPort=true to close that port, or false to keep it" }}
+{{- end }}
 {{- if and .metrics.serviceMonitor.enabled (not .metrics.enabled) }}
 {{- fail "metrics.serviceMonitor has no service to scrape: set metrics.enabled" }}
 {{- end }}
