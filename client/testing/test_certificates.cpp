@@ -11,10 +11,11 @@ namespace troupe::testing {
 
 const client::tls_files& test_certificates::of(const std::string& name) {
   if (const auto found = issued_.find(name); found != issued_.end()) return found->second;
-  const auto pid = spawn_process({.program = executable_,
-                                  .arguments = {"troupe", "certs", "--dir=" + directory_.string(), "--", name},
-                                  .input = spawn_options::null_device,
-                                  .output = spawn_options::null_device});
+  const auto pid =
+      spawn_process({.program = executable_,
+                     .arguments = {"troupe", "certs", "--dir=" + directory_.string(), "--server-auth", "--", name},
+                     .input = spawn_options::null_device,
+                     .output = spawn_options::null_device});
   int status = 0;
   TEMP_FAILURE_RETRY(::waitpid(pid, &status, 0));
   const auto file = directory_ / (name + ".pem");

@@ -32,7 +32,7 @@ class TlsPorts:
     """Certificates in `directory`, and a TLS port for each node. Clients and peers authenticate with certificates."""
 
     def __init__(self, directory, nodes):
-        code, _, err = harness.run("certs", f"--dir={directory}", "127.0.0.1", "app")
+        code, _, err = harness.run("certs", f"--dir={directory}", "--server-auth", "127.0.0.1", "app")
         if code != 0:
             raise Failure("troupe certs: " + err)
         self.ca, self.of_nodes, self.of_clients = (f"{directory}/{name}.pem" for name in ("ca", "127.0.0.1", "app"))

@@ -426,7 +426,7 @@ class Resources(FindingTest):
 
     def test_a_certificate_that_expires_soon_is_renewed_and_status_works_over_tls(self):
         certificates = self.dir / "certs"
-        harness.run("certs", "--dir=%s" % certificates, "--days=5", "127.0.0.1")
+        harness.run("certs", "--dir=%s" % certificates, "--days=5", "--server-auth", "127.0.0.1")
         pem = certificates / "127.0.0.1.pem"
         key = re.search(r"(?s)-----BEGIN PRIVATE KEY.*END PRIVATE KEY-----\n", pem.read_text())[0]
         aged = reissue(pem, certificates / "ca.pem", certificates / "ca.key", days_old=55, days_left=5) + key

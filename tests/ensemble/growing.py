@@ -70,7 +70,7 @@ class Growing(ChangingTest):
 class WithTls(ChangingTest):
     def test_a_single_node_with_a_link_certificate_grows(self):
         e = self.begin(1)
-        e.tool("certs", "--dir=" + e.directory + "/certs", "127.0.0.1")
+        e.tool("certs", "--dir=" + e.directory + "/certs", "--server-auth", "127.0.0.1")
         e.stop(1)
         e.configure(1, {"peer-tls-certificate": '"../certs/127.0.0.1.pem"', "peer-tls-ca": '"../certs/ca.pem"'})
         e.start(1)

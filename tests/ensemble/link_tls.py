@@ -9,7 +9,7 @@ class LinkTls(harness.EnsembleTest):
     processes = True
 
     def certificates(self, folder, *names):
-        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory + "/" + folder, *names)
+        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory + "/" + folder, "--server-auth", *names)
 
     def restart_with(self, node, settings):
         self.ensemble.configure(node, settings)

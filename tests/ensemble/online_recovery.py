@@ -161,7 +161,7 @@ class Survivors(RecoveryTest):
 
     def test_the_command_needs_the_credentials_of_a_node(self):
         keys = self.scratch()
-        harness.run("certs", f"--dir={keys}", "127.0.0.1", "app")
+        harness.run("certs", f"--dir={keys}", "--server-auth", "127.0.0.1", "app")
         (keys / "secret").write_text("a secret of some other ensemble")
         (keys / "secret").chmod(0o600)
         e = self.begin(2, {"peer-tls-certificate": f'"{keys}/127.0.0.1.pem"', "peer-tls-ca": f'"{keys}/ca.pem"'})
@@ -197,7 +197,7 @@ class Survivors(RecoveryTest):
 
     def test_a_voter_that_is_starting_is_awaited_with_tls(self):
         keys = self.scratch()
-        harness.run("certs", f"--dir={keys}", "127.0.0.1")
+        harness.run("certs", f"--dir={keys}", "--server-auth", "127.0.0.1")
         self.check_wait_for_a_starting_voter({"peer-tls-certificate": f'"{keys}/127.0.0.1.pem"', "peer-tls-ca": f'"{keys}/ca.pem"'})
 
 

@@ -38,7 +38,7 @@ class Prometheus(harness.EnsembleTest):
         # The dashboard has panels for certificates and backups.
         certificates = tempfile.TemporaryDirectory(prefix="certificates-")
         cls.addClassCleanup(certificates.cleanup)
-        harness.run("certs", f"--dir={certificates.name}", "127.0.0.1")
+        harness.run("certs", f"--dir={certificates.name}", "--server-auth", "127.0.0.1")
         cls.settings = {"peer-tls-certificate": f'"{certificates.name}/127.0.0.1.pem"', "peer-tls-ca": f'"{certificates.name}/ca.pem"',
                         "backup": '{to = "../backups"}'}
         super().setUpClass()

@@ -36,7 +36,7 @@ class Secured(unittest.TestCase):
         cls.addClassCleanup(cls.ensemble.close)
         cls.place = "--dir=" + cls.ensemble.directory
         cls.other_ca = pathlib.Path(cls.ensemble.directory, "other-ca")
-        cls.ensemble.tool("certs", f"--dir={cls.other_ca}", "127.0.0.1")
+        cls.ensemble.tool("certs", f"--dir={cls.other_ca}", "--server-auth", "127.0.0.1")
         # On real machines, each node has its own copy of the files that all nodes need.
         for node in cls.ensemble.nodes:
             for key, name in ("peer-tls-ca", "peer-ca.pem"), ("peer-secret", "own-secret"):
@@ -140,7 +140,7 @@ class Secured(unittest.TestCase):
         self.assert_check(self.follower, 0)
 
     def test_a_renewed_certificate_that_the_peers_refuse_is_a_finding(self):
-        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory, "elsewhere.example")
+        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory, "--server-auth", "elsewhere.example")
         for renewed, cause in ((self.other_ca / "127.0.0.1.pem", "does not accept the local certificate"),
                                (pathlib.Path(self.ensemble.certificate("elsewhere.example")), "its certificate is for elsewhere.example")):
             replace(self.file(self.follower, "peer.pem"), renewed.read_bytes())

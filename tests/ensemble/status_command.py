@@ -103,7 +103,7 @@ class Command(findings.FindingTest):
 
     def test_the_file_of_a_node_with_only_a_tls_port_is_enough(self):
         certificates = self.dir / "certs"
-        harness.run("certs", "--dir=%s" % certificates, "zoo1", "127.0.0.1")
+        harness.run("certs", "--dir=%s" % certificates, "--server-auth", "zoo1", "127.0.0.1")
         e = self.start(2)
         e.down()
         for node, name in ((1, "zoo1"), (2, "127.0.0.1")):
@@ -119,7 +119,7 @@ class Command(findings.FindingTest):
         self.assertIn("its certificate is for zoo1, not for 127.0.0.1", harness.run("status", "--server=" + e.host(1), *trusting)[2])
         self.assertIn("missing.pem: cannot be read", harness.run("status", first, '--set=tls-certificate="missing.pem"')[2])
         others = self.dir / "others"
-        harness.run("certs", "--dir=%s" % others, "127.0.0.1")
+        harness.run("certs", "--dir=%s" % others, "--server-auth", "127.0.0.1")
         self.assertIn("its certificate is not trusted", harness.run(
             "status", second, '--set=tls-certificate="%s/zoo1.pem"' % certificates, '--set=tls-ca="%s/ca.pem"' % others)[2])
 

@@ -21,7 +21,7 @@ class TlsPorts(harness.EnsembleTest):
 
     def test_clients_of_the_library_over_a_reload(self):
         certs = self.ensemble.directory + "/certs"
-        self.ensemble.tool("certs", "--dir=" + certs, "127.0.0.1", "app")
+        self.ensemble.tool("certs", "--dir=" + certs, "--server-auth", "127.0.0.1", "app")
         self.ensemble.tool("certs", "--dir=" + certs + "/other", "app")
         os.rename(certs + "/other/ca.pem", certs + "/foreign.pem")
         port = harness.free_ports(1)
@@ -31,7 +31,7 @@ class TlsPorts(harness.EnsembleTest):
         self.ensemble.restart(1)
         harness.wait_until(lambda: self.ensemble.mode(1), "the node serves")
         self.run_clients(port)
-        self.ensemble.tool("certs", "--dir=" + certs, "127.0.0.1", "app")
+        self.ensemble.tool("certs", "--dir=" + certs, "--server-auth", "127.0.0.1", "app")
         self.ensemble.server_log().wait_for("TLS for clients: new certificates are in use")
         self.run_clients(port)
 

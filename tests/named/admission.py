@@ -26,7 +26,7 @@ class Admission(secured.SecuredTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.certs("ann", "bob", "eve", "unused")
+        cls.certs("--server-auth", "ann", "bob", "eve", "unused")
         cls.certs("--revoke", "unused")
         cls.ensemble.down()
         cls.ensemble.configure(1, {"tls-crl": '"%s"' % os.path.join(cls.ensemble.directory, "ca.crl")})

@@ -253,7 +253,7 @@ class Containers(secured.SecuredTest):
         for name in "office", "printers":
             self.admin.create(f"{self.root}/old/{name}/troupe-x-lease-1", entry.replace("tls=1\n", "").encode(), makepath=True)
         foreign = os.path.join(self.directory, "foreign")
-        self.ensemble.tool("certs", "--dir=" + foreign, "intruder")
+        self.ensemble.tool("certs", "--dir=" + foreign, "--server-auth", "intruder")
         strangers = {"uses TLS, but this program does not": {"tls": False},
                      "if that port uses TLS": {"tls": False, "root": "/old"},
                      "Check the certificate's CA": {"certificate": foreign + "/intruder.pem"}}

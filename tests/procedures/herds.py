@@ -37,7 +37,7 @@ class Plain(scenario.Scenario):
             server.flags.append(f"--set={self.port_key}={self.address[1]}")
         if self.port_key == "secure-client-port":
             certs, ip = server.path(1, "certs"), self.address[0]
-            self.assertEqual(harness.run("certs", f"--dir={certs}", ip)[0], 0)
+            self.assertEqual(harness.run("certs", f"--dir={certs}", "--server-auth", ip)[0], 0)
             server.flags += [f"--set=tls-certificate={certs}/{ip}.pem", f"--set=secure-client-address={ip}"]
             self.tls = ssl.create_default_context(cafile=certs / "ca.pem")
 

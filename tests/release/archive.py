@@ -58,7 +58,7 @@ class Archive(unittest.TestCase):
         (self.root / "etc/ssl/openssl.cnf").write_text(artifacts.OPENSSL_CNF)
         port = harness.free_ports(1)
         up = f"troupe up --dir=zoo --nodes=1 --base-port={port} --set=client-port-tls=true --set=tls-certificate=/tmp/127.0.0.1.pem"
-        self.assertNotIn("openssl.cnf", self.sh(f"troupe certs --dir=. 127.0.0.1 2>&1; {up}"))
+        self.assertNotIn("openssl.cnf", self.sh(f"troupe certs --dir=. --server-auth 127.0.0.1 2>&1; {up}"))
         self.assertEqual(artifacts.negotiated(port), artifacts.OPENSSL_CNF_RESULT)
         self.sh("troupe down --dir=zoo")
         complaints = "troupe node --print-config 2>&1 > /dev/null"
@@ -70,7 +70,7 @@ class Archive(unittest.TestCase):
     def test_three_nodes_serve_with_tls_and_a_plugin_and_are_restored_from_s3(self):
         s3 = s3_server.start(self)
         files = self.root / "tmp"
-        self.sh("troupe certs --dir=. 127.0.0.1")
+        self.sh("troupe certs --dir=. --server-auth 127.0.0.1")
         # This key store needs OpenSSL's legacy module.
         run("openssl", "pkcs12", "-export", "-legacy", "-in", "127.0.0.1.pem", "-out", "old.p12", "-passout", "pass:secret", cwd=files)
         os.chown(files / "old.p12", 1234, 1234)

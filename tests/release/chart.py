@@ -134,7 +134,7 @@ class Chart(UnderWrites):
 
     def create_tls_secret(self, release, files):
         """The secret has the name of the release. Returns the file with its certificate and key."""
-        run(harness.EXECUTABLE, "certs", f"--dir={files}", "*." + domain(release))
+        run(harness.EXECUTABLE, "certs", f"--dir={files}", "--server-auth", "*." + domain(release))
         pem = files / f"*.{domain(release)}.pem"
         self.api.call("POST", "secrets", {"metadata": {"name": release}, "stringData": {
             "tls.crt": run("openssl", "x509", "-in", pem), "tls.key": run("openssl", "pkey", "-in", pem), "ca.crt": (files / "ca.pem").read_text()}})

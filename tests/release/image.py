@@ -156,7 +156,7 @@ class Image(engine.DockerTest):
 
     def test_tls_follows_a_mounted_openssl_cnf(self):
         files = artifacts.scratch()
-        run(harness.EXECUTABLE, "certs", f"--dir={files}", "127.0.0.1")
+        run(harness.EXECUTABLE, "certs", f"--dir={files}", "--server-auth", "127.0.0.1")
         (files / "127.0.0.1.pem").chmod(0o644)
         (files / "openssl.cnf").write_text(artifacts.OPENSSL_CNF)
         self.start(zoo={"volumes": [f"{files}:/tls:ro", f"{files}/openssl.cnf:/etc/ssl/openssl.cnf:ro"], "ports": ["127.0.0.1:2181:2181"],

@@ -37,7 +37,7 @@ class Publish(unittest.TestCase):
     def start_registry(self, secure):
         config = {"version": "0.1", "storage": {"filesystem": {"rootdirectory": str(self.home)}}, "http": {"addr": self.host}}
         if secure:
-            run(harness.EXECUTABLE, "certs", f"--dir={self.home}", "127.0.0.1")
+            run(harness.EXECUTABLE, "certs", f"--dir={self.home}", "--server-auth", "127.0.0.1")
             (self.home / "htpasswd").write_text(HTPASSWD)
             config["http"]["tls"] = dict.fromkeys(["certificate", "key"], f"{self.home}/127.0.0.1.pem")
             config["auth"] = {"htpasswd": {"realm": "test", "path": f"{self.home}/htpasswd"}}

@@ -80,7 +80,7 @@ def install_debian(machines, nodes=None, lines=""):
 
 def make_certificates(machines):
     """One for each machine and one for the clients, in the workstation's folder `certs`."""
-    machines.sh(WORKSTATION, f"troupe certs --dir=certs {' '.join(machines.hosts.values())} app")
+    machines.sh(WORKSTATION, f"troupe certs --dir=certs --server-auth {' '.join(machines.hosts.values())} app")
     return machines.home / "certs"
 
 

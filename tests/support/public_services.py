@@ -21,7 +21,7 @@ def cases(certs="/certs"):
 
 def write_certs(directory):
     names = "zoo1", "zoo2", "zoo3"
-    subprocess.run([harness.EXECUTABLE, "certs", f"--dir={directory}", *names], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([harness.EXECUTABLE, "certs", f"--dir={directory}", "--server-auth", *names], check=True, stdout=subprocess.DEVNULL)
     for name in *names, "ca":
         subprocess.run(["openssl", "pkcs12", "-export", "-in", f"{name}.pem", "-out", f"{name}.p12", "-passout", f"pass:{PASSWORD}",
                         *["-nokeys"] * (name == "ca")], cwd=directory, check=True)

@@ -100,7 +100,7 @@ class SecuredEnsemble(harness.Ensemble):
         for node, form in enumerate(self.forms, 1):
             folder = pathlib.Path(self.path(node))
             if self.name != "127.0.0.1":
-                self.tool("certs", "--dir=" + self.directory, self.name)
+                self.tool("certs", "--dir=" + self.directory, "--server-auth", self.name)
                 os.rename(self.certificate(self.name), folder / "node.pem")
                 text = (folder / "node.conf").read_text()
                 (folder / "node.conf").write_text(text.replace(', address = "127.0.0.1:', f', address = "{self.name}:'))

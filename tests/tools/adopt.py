@@ -111,7 +111,7 @@ class Adopt(harness.CommandTest):
 
     def test_certificates_of_another_ca_stay_as_they_are(self):
         self.set_up_by_hand()
-        self.troupe("certs", "--dir=company", "zoo1", "zoo2.example.org", "zoo3=*.example.org")
+        self.troupe("certs", "--dir=company", "--server-auth", "zoo1", "zoo2.example.org", "zoo3=*.example.org")
         for host, file in zip(HOSTS, ("zoo1", "zoo2.example.org", "zoo3")):
             self.put(f"etc/{host}/node.pem", self.text(f"company/{file}.pem"))
             self.put(f"etc/{host}/ca.pem", self.text("company/ca.pem"))

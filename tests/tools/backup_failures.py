@@ -89,7 +89,7 @@ class OtherSettings(ScheduledBackups):
         self.start(settings={"backup": f'{{to = "{self.dir}/absent/repository"}}'})
         zxid = self.client().set("/", b"").mzxid
         self.ensemble.down()
-        self.ensemble.tool("certs", f"--dir={self.dir}/certs", "127.0.0.1")
+        self.ensemble.tool("certs", f"--dir={self.dir}/certs", "--server-auth", "127.0.0.1")
         self.ensemble.configure(1, {"backup": f'{{to = "{self.repository}"}}', "client-port": 0,
                                     "secure-client-port": self.ensemble.address(1)[1],
                                     "tls-certificate": f'"{self.dir}/certs/127.0.0.1.pem"'})

@@ -19,7 +19,7 @@ class BackupStory(harness.CommandTest):
         self.ensemble = harness.Ensemble(3, {"ballast": "false"})
         self.addCleanup(self.ensemble.close)
         self.ensemble.down()
-        self.ensemble.tool("certs", f"--dir={self.dir}/certs", "127.0.0.1")
+        self.ensemble.tool("certs", f"--dir={self.dir}/certs", "--server-auth", "127.0.0.1")
         self.ca, certificate = self.dir / "certs/ca.pem", self.dir / "certs/127.0.0.1.pem"
         for node in self.ensemble.nodes:
             self.ensemble.configure(node, {

@@ -229,7 +229,7 @@ class Trust(CertificateTest):
 
 class TroupeCerts(CertificateTest):
     def certs(self, folder, *names):
-        code, _, errors = harness.run("certs", f"--dir={self.dir / folder}", *names)
+        code, _, errors = harness.run("certs", f"--dir={self.dir / folder}", "--server-auth", *names)
         self.assertEqual(code, 0, errors)
         self.assertRegex(errors, r"\A(troupe: created a new CA .*\n)?\Z")
 

@@ -243,7 +243,7 @@ class EveryPort(ZooCfgTest):
 
     def test_a_migrated_zoo_cfg_with_client_certificates(self):
         port = harness.free_ports(4)
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "127.0.0.1", "app")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "--server-auth", "127.0.0.1", "app")[0], 0)
         stores = "".join(f"{keys}.keyStore.location={self.dir}/127.0.0.1.pem\n{keys}.trustStore.location={self.dir}/ca.pem\n"
                          for keys in ("ssl", "ssl.quorum"))
         node = self.start_migrated(port, f"secureClientPort={port}\nsecureClientPortAddress=127.0.0.1\nsslQuorum=true\n{stores}")

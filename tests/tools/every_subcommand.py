@@ -132,7 +132,7 @@ class EverySubcommand(secured.SecuredTest):
     def test_a_certificate_of_another_ca_or_for_another_name_is_refused(self):
         port = self.ensemble.address(2)[1]
         self.troupe("cli", self.config(1), "connect", f"127.0.0.1:{port}", prints="is for localhost, not for 127.0.0.1", code=1)
-        self.troupe("certs", f"--dir={self.dir}/other", "localhost")
+        self.troupe("certs", f"--dir={self.dir}/other", "--server-auth", "localhost")
         other_ca = f"{self.dir}/other/ca.pem"
         self.troupe("cli", self.config(1), "--set=tls-ca=" + other_ca, "connect", self.ensemble.host(2), prints="is not trusted", code=1)
         self.troupe("top", self.config(1), "--tls-ca=" + other_ca, prints="is not trusted", code=1)
@@ -228,7 +228,7 @@ class EverySubcommand(secured.SecuredTest):
         address = {one["id"]: one["address"] for one in self.json_of("member list", self.config(2))["members"]}
         self.troupe("transfer-leader", "--node=2", self.config(2))
         one_node = '--set=members=[{id = 2, address = "%s"}]' % address[2]
-        self.troupe("member sync", self.config(2), one_node, "--remove-only", "--wait=10", prints="removed: nodes 1")
+        self.troupe("member sync", self.config(2), one_node, "--remove-only", "--yes", "--wait=10", prints="removed: nodes 1")
         self.troupe("member add", 3, address[3], "--observer", self.config(2))
         self.ensemble.wait_for_all([2, 3])
         self.troupe("member promote", 3, self.config(3))

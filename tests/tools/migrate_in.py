@@ -160,13 +160,13 @@ class MigrateIn(harness.CommandTest):
         self.passed = True
 
     def test_a_certificate_that_the_peers_would_refuse_fails_the_dry_run(self):
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "zoo1.example.org", "127.0.0.1")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "--server-auth", "zoo1.example.org", "127.0.0.1")[0], 0)
         self.machines_with(*[(1, [b"/a"])] * 3, lines=f"sslQuorum=true\nssl.quorum.trustStore.location={self.dir}/ca.pem")
         named, numbered = (f"-Dzookeeper.ssl.quorum.keyStore.location={self.dir}/{name}.pem" for name in ("zoo1.example.org", "127.0.0.1"))
         self.assertIn("know it as 127.0.0.1, but its certificate is for zoo1.example.org", self.migrate(1, "--dry-run", named, code=2))
         self.migrate(1, "--dry-run", named, "--set=peer-tls-verify-names=false")
         self.migrate(1, "--dry-run", numbered)
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}/other", "127.0.0.1")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/other", "--server-auth", "127.0.0.1")[0], 0)
         self.assertIn("fails verification", self.migrate(1, "--dry-run", numbered.replace("127.0.0.1.pem", "other/127.0.0.1.pem"), code=2))
         self.passed = True
 

@@ -134,7 +134,7 @@ class OperatorLogin(SingleNodeTest):
 
     def test_an_order_with_tls_answers_a_challenge_too(self):
         self.start_with_secret()
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "127.0.0.1")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "--server-auth", "127.0.0.1")[0], 0)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.dir / "127.0.0.1.pem")
         sent = self.record((*WITHOUT_SESSION, f"--tls-ca={self.dir}/ca.pem"), tls=context).sent

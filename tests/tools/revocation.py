@@ -88,6 +88,31 @@ class InAnEnsemble(SecuredTest):
         self.assertIn("revokes this node's own certificate", errors)
 
 
+class OlderList(SecuredTest):
+    def test_a_node_that_rejects_its_list_fails_the_restart_check(self):
+        ensemble = self.ensemble
+        certs = "certs", "--dir=" + ensemble.directory
+        newest, installed = pathlib.Path(ensemble.directory, "ca.crl"), pathlib.Path(ensemble.path(1, "ca.crl"))
+        ensemble.tool(*certs, "first", "second")
+        ensemble.tool(*certs, "--revoke", "first")
+        older = newest.read_bytes()
+        ensemble.tool(*certs, "--revoke", "second")
+        shutil.copy(newest, installed)
+        ensemble.configure(1, {"tls-crl": '"ca.crl"'})
+        ensemble.server_log(1).flushed()
+        place = "--dir=" + ensemble.directory
+        checks = ("node", "--check", "--config-file=" + ensemble.path(1, "node.conf")), ("status", place, "--safe-to-stop=1")
+        installed.write_bytes(older)
+        wait_for_finding(place, "revocation-list-rejected", "lacks 1 revocation")
+        for check in checks:
+            code, output, errors = harness.run(*check)
+            self.assertNotEqual(code, 0, output + errors)
+            self.assertIn("lacks 1 revocation", output + errors)
+        shutil.copy(newest, installed)
+        for check in checks:
+            harness.wait_until(lambda check=check: harness.run(*check)[0] == 0, "the check passes", pause_s=0.3)
+
+
 class OfOtherCas(CertificateTest):
     def test_many_connections_of_a_revoked_certificate_are_closed_together(self):
         count = 500
@@ -289,17 +314,24 @@ class TroupeCerts(harness.CommandTest):
         self.assertIn("is still valid", harness.run("init", "--dir=prod", cwd=self.dir)[2])
         self.troupe("init", "--rotate-ca=finish")
 
-    def test_in_a_directory_of_init_only_nodes_can_act_as_servers(self):
-        def allows(purpose, *files):
-            command = "openssl", "verify", "-CAfile", "ca.pem", "-purpose", purpose
-            return [subprocess.run([*command, file], cwd=self.dir / "prod", capture_output=True).returncode == 0 for file in files]
+    def allows(self, purpose, *files):
+        command = "openssl", "verify", "-CAfile", "ca.pem", "-purpose", purpose
+        return [subprocess.run([*command, file], cwd=self.dir / "prod", capture_output=True).returncode == 0 for file in files]
 
+    def test_in_another_directory_a_server_needs_the_option_and_stays_one_when_it_is_renewed(self):
+        self.troupe("certs", "--server-auth", "zoo1")
+        self.troupe("certs", "app")
+        self.assertEqual(self.allows("sslserver", "zoo1.pem", "app.pem"), [True, False])
+        self.assertIn("zoo1.pem can still act as a server", harness.run("certs", "--dir=prod", "zoo1", "app", cwd=self.dir)[2])
+        self.assertEqual(self.allows("sslserver", "zoo1.pem", "app.pem"), [True, False])
+
+    def test_in_a_directory_of_init_only_nodes_can_act_as_servers(self):
         self.troupe("init", "zoo1")
         self.troupe("certs", "billing", "zoo1")
         self.troupe("certs", "--server-auth", "offering")
         files = "admin.pem", "app.pem", "billing.pem", "offering.pem", "zoo1.pem", "nodes/zoo1/node.pem"
-        self.assertEqual(allows("sslserver", *files), [False, False, False, True, True, True])
-        self.assertEqual(allows("sslclient", *files), [True] * 6)
+        self.assertEqual(self.allows("sslserver", *files), [False, False, False, True, True, True])
+        self.assertEqual(self.allows("sslclient", *files), [True] * 6)
 
     def test_a_mistake_changes_nothing(self):
         self.assert_refused(harness.run("certs", "--dir=prod", "--revoke", "one", cwd=self.dir), "ca.pem")

@@ -156,10 +156,11 @@ tls-certificate = "{certificate}"
                     pass
 
     def test_certificates_of_troupe_certs_serve_nodes_and_clients(self):
-        code, out, err = harness.run("certs", f"--dir={self.dir}/certs", "localhost", "127.0.0.1", "app")
-        self.assertEqual((code, len(out.splitlines())), (0, 4))
+        code, out, err = harness.run("certs", f"--dir={self.dir}/certs", "--server-auth", "localhost", "127.0.0.1")
+        self.assertEqual((code, len(out.splitlines())), (0, 3))
         self.assertIn("created a new CA", err)
         made = self.dir / "certs"
+        self.assertEqual(harness.run("certs", f"--dir={made}", "app")[0], 0)
         self.assertEqual({f.name: oct(f.stat().st_mode & 0o777) for f in made.iterdir() if f.name.startswith("ca.")},
                          {"ca.pem": "0o644", "ca.key": "0o600"})
         self.start('tls-ca = "certs/ca.pem"\n', certificate="certs/127.0.0.1.pem")

@@ -71,7 +71,7 @@ class Surroundings(NodeTest):
 
     def test_one_wildcard_certificate_fits_the_short_names_of_pods(self):
         base = harness.free_ports(4)
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "*.late")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "--server-auth", "*.late")[0], 0)
         members = f'members = [{{id = 1, address = "pod-0.late:{base + 2}"}}, {{id = 2, address = "pod-1.late:{base + 3}"}}]'
         for n in 1, 2:
             node = self.start(f'[troupe]\nid = {n}\ndata-dir = "data{n}"\nballast = false\nclient-port = {base + n - 1}\n{members}\n'

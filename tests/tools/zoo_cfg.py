@@ -72,7 +72,7 @@ class ZooCfg(harness.CommandTest):
 
     def test_an_ensemble_with_tls_for_clients_and_between_nodes(self):
         base = harness.free_ports(2)
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "localhost")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "--server-auth", "localhost")[0], 0)
         stores = "".join(f"{keys}.keyStore.location=certs/localhost.pem\n{keys}.trustStore.location=certs/ca.pem\n"
                          for keys in ("ssl", "ssl.quorum"))
         servers = "".join(f"server.{i}=localhost:{base + 499 + i}:{base + 999 + i}\n" for i in (1, 2))
@@ -275,7 +275,7 @@ class Behaviour(ZooCfgTest):
             self.assertEqual(self.shell("get", "/large") == (0, data.decode() + "\n"), True)
 
     def tls_context(self):
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "localhost")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "--server-auth", "localhost")[0], 0)
         context = ssl.create_default_context(cafile=self.dir / "certs/ca.pem")
         context.load_cert_chain(self.dir / "certs/localhost.pem")
         return context
@@ -308,7 +308,7 @@ class Behaviour(ZooCfgTest):
             self.write("".join((self.dir / part).read_text() for part in parts), "next").replace(self.dir / name)
 
         for folder in "old", "new":
-            self.assertEqual(harness.run("certs", f"--dir={self.dir / folder}", "127.0.0.1")[0], 0)
+            self.assertEqual(harness.run("certs", f"--dir={self.dir / folder}", "--server-auth", "127.0.0.1")[0], 0)
         install("ca.pem", "old/ca.pem")
         install("node.pem", "old/127.0.0.1.pem")
         lines = self.server_lines(1, 2) + "sslQuorum=true\nssl.quorum.keyStore.location=node.pem\nssl.quorum.trustStore.location=ca.pem\n"
@@ -323,7 +323,7 @@ class Behaviour(ZooCfgTest):
             self.wait_until_serving(nodes[2], self.ports[2])
 
     def test_peers_without_hostname_verification_accept_a_certificate_for_another_name(self):
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "elsewhere")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/certs", "--server-auth", "elsewhere")[0], 0)
         self.ensemble(self.server_lines(1, 2) + "sslQuorum=true\nssl.quorum.hostnameVerification=false\n"
                       "ssl.quorum.keyStore.location=certs/elsewhere.pem\nssl.quorum.trustStore.location=certs/ca.pem\n")
 

@@ -25,7 +25,7 @@ class Securing(harness.EnsembleTest):
         harness.EXECUTABLE = TODAY
 
     def test_an_open_ensemble_becomes_a_secured_one_node_by_node(self):
-        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory + "/certs", "127.0.0.1")
+        self.ensemble.tool("certs", "--dir=" + self.ensemble.directory + "/certs", "--server-auth", "127.0.0.1")
         client = self.client()
         session = client.client_id[0]
         with Workload(self.ensemble, self.client(), self.place(client)) as work:

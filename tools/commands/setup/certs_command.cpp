@@ -1,7 +1,10 @@
 /// `troupe certs`: a CA, and its certificates for nodes and clients.
 
+#include <openssl/x509v3.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <format>
 #include <iostream>
 #include <memory>
 
@@ -75,11 +78,22 @@ int revoke_certificates(const certs_options& o) {
   return std::cout.flush() && result.failures.empty() ? 0 : 1;
 }
 
-/// Only a directory of `troupe init` shows which names are those of nodes.
+bool is_for_server(const std::filesystem::path& file) {
+  const auto certificates = setup::parsed_certificates(setup::content_if_present(file));
+  return !certificates.empty() && (X509_get_extended_key_usage(certificates.front().get()) & XKU_SSL_SERVER) != 0;
+}
+
+/// Only a directory of `troupe init` shows which names are those of nodes. Elsewhere the former certificate may be a node's, and
+/// that node would load a renewal without `serverAuth` at once.
 setup::usage usage_of(const certs_options& o, const std::string& name) {
-  const bool may_serve = o.is_for_servers || !std::filesystem::exists(o.directory / setup::members_file) ||
-                         setup::lists_member(o.directory, name);
-  return may_serve ? setup::usage::client_and_server : setup::usage::client;
+  if (o.is_for_servers) return setup::usage::client_and_server;
+  if (std::filesystem::exists(o.directory / setup::members_file))
+    return setup::lists_member(o.directory, name) ? setup::usage::client_and_server : setup::usage::client;
+  const auto file = o.directory / (name + ".pem");
+  if (!is_for_server(file)) return setup::usage::client;
+  complain(std::format("{} can still act as a server. If it is a client's, delete it, and run this command again",
+                       file.string()));
+  return setup::usage::client_and_server;
 }
 
 int certs_command(const certs_options& o) {
@@ -92,7 +106,8 @@ int certs_command(const certs_options& o) {
   // Scripts read the paths on stdout.
   if (!had_ca)
     complain("created a new CA in " + o.directory.string() +
-             ". No existing node trusts it; for an existing ensemble, give the --dir that has its CA");
+             ". No existing node trusts it; for an existing ensemble, give the --dir that has its CA" +
+             (o.is_for_servers ? "" : ". The certificate of a node needs --server-auth"));
   setup::check_ca(ca, o.days);
   const auto record_on_machines = setup::recorder_on_machines(o.directory);
   for (const auto& argument : o.names) {
@@ -127,8 +142,7 @@ run_command add_certs(CLI::App& app) {
       ->excludes("--days");
   command
       ->add_flag("--server-auth", options->is_for_servers,
-                 "in a directory of `troupe init`, also lets the holder act as a server, as programs that offer named "
-                 "actors do; elsewhere that is always allowed")
+                 "also lets the holder act as a server, as nodes and programs that offer named actors do")
       ->excludes("--revoke");
   command
       ->add_option("name", options->names,
