@@ -170,7 +170,7 @@ class Demands(harness.CommandTest):
         self.has_no_finding(place)
 
     def test_the_check_refuses_two_listeners_at_one_address(self):
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "node")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "--server-auth", "node")[0], 0)
         port = harness.free_ports(2)
         lines = 'data-dir = "data"', 'tls-certificate = "node.pem"', f"client-port = {port + 1}"
         file = self.write("\n".join(["[troupe]", *lines, f"secure-client-port = {port}", f"http-port = {port}", ""]))

@@ -279,7 +279,7 @@ class MigrateIn(harness.CommandTest):
             self.assertIn(text, refusal)
         self.run_migrate(*users, "--accept-open-access")
 
-        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "node")[0], 0)
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}", "--server-auth", "node")[0], 0)
         with open(self.machines.path(1, "zoo.cfg"), "a") as file:
             print(f"secureClientPort={harness.free_ports(1)}\nssl.keyStore.location={self.dir}/node.pem",
                   f"ssl.trustStore.location={self.dir}/ca.pem", sep="\n", file=file)
