@@ -1,8 +1,6 @@
 #include "persistence/directory/data_directory.hpp"
 
 #include <fcntl.h>
-#include <linux/fs.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -23,16 +21,6 @@ std::string holder_of(const unique_fd& lock, const std::filesystem::path& file, 
   return holder.empty() ? unknown : holder;
 }
 
-/// Btrfs needs free space even to overwrite a page of a mapped file, so a full disk would kill the node with SIGBUS. New files inherit
-/// this attribute from their directory. Other file systems refuse it, and do not need it.
-void disable_copy_on_write(const std::filesystem::path& directory) {
-  const unique_fd fd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  int flags = 0;
-  ::ioctl(fd.get(), FS_IOC_GETFLAGS, &flags);
-  flags |= FS_NOCOW_FL;
-  ::ioctl(fd.get(), FS_IOC_SETFLAGS, &flags);
-}
-
 }  // namespace
 
 bool check_directory(const std::filesystem::path& directory) {
@@ -46,25 +34,20 @@ bool check_directory(const std::filesystem::path& directory) {
 
 void make_directory(const std::filesystem::path& given) {
   std::error_code ec;
-  if (std::filesystem::is_directory(given)) {
-    // A package or a mount has made the directory.
-    if (std::filesystem::is_empty(given, ec)) disable_copy_on_write(given);
-    return;
-  }
+  if (std::filesystem::is_directory(given)) return;
   // With a slash at its end it would be its own parent, and be made with that one's mode.
   const auto directory = given.has_filename() ? given : given.parent_path();
   auto parent = std::filesystem::absolute(directory).parent_path();
   std::filesystem::create_directories(parent, ec);
   if (ec) fail_file(parent, "create", ec.value());
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) fail_file(directory, "create", errno);
-  disable_copy_on_write(directory);
   sync_directory(parent);
 }
 
 std::shared_ptr<void> lock_directory(const std::filesystem::path& directory) {
   auto file = directory / "lock";
   auto fd = open_file(file, O_RDWR | O_CREAT);
-  struct flock whole {};
+  struct flock whole{};
   whole.l_type = F_WRLCK;
   whole.l_whence = SEEK_SET;
   // Of the open file description: a lock of the process would be lost when anything in it closes the file.
@@ -86,7 +69,7 @@ std::shared_ptr<void> lock_for_reading(const std::filesystem::path& directory) {
   const auto file = directory / "lock";
   auto fd = open_file(file, O_RDONLY, true);
   if (!fd) return nullptr;  // a copy of a directory has none
-  struct flock whole {};
+  struct flock whole{};
   whole.l_type = F_RDLCK;
   whole.l_whence = SEEK_SET;
   if (::fcntl(fd.get(), F_OFD_SETLK, &whole) != 0) {

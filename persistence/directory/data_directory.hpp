@@ -12,8 +12,7 @@ namespace troupe::persistence {
 /// Refuses a path that exists and is no directory. Returns whether it exists.
 bool check_directory(const std::filesystem::path& directory);
 
-/// Creates the directory (mode 0700: it holds the ACL digests and data of everybody) if there is none. On Btrfs, a new or empty
-/// directory gets the attribute NOCOW.
+/// Creates the directory (mode 0700: it holds the ACL digests and data of everybody) if there is none.
 void make_directory(const std::filesystem::path& directory);
 
 /// Takes DIR/lock for the life of the result. Refuses, naming the pid, if another process has it.

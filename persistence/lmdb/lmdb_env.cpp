@@ -1,8 +1,10 @@
 #include "persistence/lmdb/lmdb_env.hpp"
 
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
@@ -48,16 +50,27 @@ class file_pair_lock {
   unique_fd directory_;
 };
 
+/// Btrfs needs free space even to overwrite a page of a mapped file, unless the file got this attribute while it was empty. Other file
+/// systems refuse it. No file with data may have it, because it also turns off the checksums by which Btrfs repairs a mirror.
+void disable_copy_on_write(const unique_fd& file) {
+  int flags = 0;
+  ::ioctl(file.get(), FS_IOC_GETFLAGS, &flags);
+  flags |= FS_NOCOW_FL;
+  ::ioctl(file.get(), FS_IOC_SETFLAGS, &flags);
+}
+
 /// LMDB writes to a map of its lock file, which it creates without blocks. On a full disk that would be SIGBUS instead of an error.
 /// A file with blocks is left alone: it may be in use, and closing it would release the locks of this process.
 void allocate_lock_file(const std::filesystem::path& file) {
   constexpr off_t lock_file_bytes = 8192;  // for LMDB's default of 126 readers
-  struct stat found {};
+  struct stat found{};
   const bool exists = ::stat(file.c_str(), &found) == 0;
   if (exists && found.st_blocks != 0) return;
   const unique_fd descriptor(::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   // LMDB reports all other problems, or does without the file.
-  if (!descriptor || ::fallocate(descriptor.get(), 0, 0, lock_file_bytes) == 0) return;
+  if (!descriptor) return;
+  disable_copy_on_write(descriptor);
+  if (::fallocate(descriptor.get(), 0, 0, lock_file_bytes) == 0) return;
   if (errno == ENOSPC || errno == EDQUOT) fail_file(file, "create", errno);
 }
 
@@ -66,8 +79,8 @@ void allocate_lock_file(const std::filesystem::path& file) {
 void release_preallocation(MDB_env* env) {
   constexpr off_t tolerated_bytes = 2 << 20;
   mdb_filehandle_t descriptor = -1;
-  struct stat file {};
-  struct statfs system {};
+  struct stat file{};
+  struct statfs system{};
   if (mdb_env_get_fd(env, &descriptor) != 0 || ::fstat(descriptor, &file) != 0) return;
   if (file.st_blocks * S_BLKSIZE <= file.st_size + tolerated_bytes) return;
   if (::fstatfs(descriptor, &system) != 0 || system.f_type != XFS_SUPER_MAGIC) return;
@@ -208,8 +221,8 @@ std::unique_ptr<staged_tables> lmdb_env::stage_copy(const progress& of_bytes) {
 
 bool lmdb_env::is_outdated() const {
   mdb_filehandle_t fd = -1;
-  struct stat opened {};
-  struct stat named {};
+  struct stat opened{};
+  struct stat named{};
   return access_ == access::beside_writer && mdb_env_get_fd(env_, &fd) == 0 && ::fstat(fd, &opened) == 0 &&
          ::stat(file_.c_str(), &named) == 0 && opened.st_ino != named.st_ino;
 }
