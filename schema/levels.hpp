@@ -37,6 +37,7 @@ struct level_row {
 /// safely ignore has `base_level`.
 inline constexpr level_row level_table[] = {
     {"Hello.release", base_level},
+    {"Transaction.previousZxid", 10},
 };
 
 /// For the log of a node that can't take part any more.

@@ -31,6 +31,7 @@ struct Transaction {
   changes @4 :List(Change);
   result @5 :Data;         # of a request type of one's own: the reply to its caller
   epochId @6 :UInt32;      # epoch_chain.hpp; it fills padding, so it makes no transaction longer
+  previousZxid @7 :Int64;  # only in the first transaction of an epoch, whose zxid does not show what it follows; 0 = unknown
 }
 
 struct Change {

@@ -48,6 +48,7 @@ void preparation::start(const tree::database& db) {
   expiry_bytes_ = 0;
   overdue_.clear();
   limits_change_ = false;
+  has_proposed_ = false;
   is_held_ = tree::find_hold(db).has_value();
   pending_.reset(&db);
   growth_.start(db);
@@ -82,6 +83,12 @@ err preparation::check_session(const request_view& request) {
   return owner->second == request.origin ? err::ok : err::session_moved;
 }
 
+/// A leader has applied its whole log before it prepares anything.
+zxid_t preparation::previous_zxid() const {
+  if (has_proposed_ || pending_.level() < level_since("Transaction.previousZxid")) return 0;
+  return pending_.applied_zxid();
+}
+
 /// The last moment at which a request can be refused: what is proposed, every node must be able to receive and to understand.
 void preparation::propose(const request_view& request, std::int64_t now_ms, bool bounded, std::vector<prepared>& out,
                           room_need need) {
@@ -96,7 +103,7 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
   auto acls = bounded ? txn_.acl_before_bytes(max_session_ephemeral_bytes) : 0;
   shared_bytes payload;
   if (acls <= max_session_ephemeral_bytes)
-    payload = txn_.build(request.session, now_ms, request.origin, request.id, drawn_epoch_id);
+    payload = txn_.build(request.session, now_ms, request.origin, request.id, drawn_epoch_id, previous_zxid());
   auto most = max_transaction_bytes() + txn_.changes.size() * change_allowance_bytes + txn_.result.size() + acls;
   most = std::min(most, largest_transaction_bytes);
   if (payload.empty() || (bounded && payload.size() > most)) {
@@ -104,6 +111,7 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
     return answer(request, err::marshalling_error, out, "the transaction would be too large");
   }
   pending_.commit(payload);
+  has_proposed_ = true;
   growth_.reserve(txn_.changes, pending_.pending());
   count_in_reserve(request.session, admitted);
   if (pending_.enforces_quotas && std::any_of(txn_.changes.begin(), txn_.changes.end(), is_of_limits))

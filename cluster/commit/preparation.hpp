@@ -224,6 +224,8 @@ class preparation {
   /// Commits what was prepared, or refuses it if it is too large.
   void propose(const request_view&, std::int64_t now_ms, bool bounded, std::vector<prepared>& out,
                room_need = room_need::none);
+  /// Transaction.previousZxid of the next transaction.
+  zxid_t previous_zxid() const;
   /// No transaction, but an outcome. It tells of the leader's state, so it is given only once a quorum has confirmed
   /// that this leader still leads: one that was deposed without knowing it must not answer from what is old by now.
   static void answer(const request_view&, zk::err, std::vector<prepared>& out, std::string body = {});
@@ -235,6 +237,7 @@ class preparation {
   std::int32_t max_request_bytes_;
   std::shared_ptr<const extension::request_types> types_;
   std::size_t max_operations_ = SIZE_MAX;  ///< of a multi
+  bool has_proposed_ = false;              ///< a transaction in this leadership
   bool space_low_ = false;
   bool is_held_ = false;  ///< the hold exists once all that is pending is applied
   growth_limit growth_;

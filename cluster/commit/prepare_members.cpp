@@ -173,8 +173,9 @@ void preparation::end_member_change(const shared_bytes& transaction, std::vector
   pending_.begin();
   auto& node = pending_.touch(config_path);
   node.version = tree::next_version(node.version);
-  const auto payload = with_epoch_id(transaction, drawn_epoch_id);
+  const auto payload = placed_in_epoch(transaction, drawn_epoch_id, previous_zxid());
   pending_.commit(payload);
+  has_proposed_ = true;
   out.emplace_back().txn = payload;
 }
 

@@ -91,7 +91,7 @@ level_t transaction_builder::level() const {
 }
 
 shared_bytes transaction_builder::build(session_id session, std::int64_t time_ms, node_id origin,
-                                        std::uint64_t request_id, epoch_id epoch) {
+                                        std::uint64_t request_id, epoch_id epoch, zxid_t previous) {
   // Its destructor zeroes what it used of the scratch.
   capnp::MallocMessageBuilder message(kj::arrayPtr(reinterpret_cast<capnp::word*>(scratch_.data()), scratch_.size()));
   auto txn = message.initRoot<wire::Transaction>();
@@ -100,18 +100,21 @@ shared_bytes transaction_builder::build(session_id session, std::int64_t time_ms
   txn.setOriginNode(origin);
   txn.setRequestId(request_id);
   txn.setEpochId(epoch);
+  txn.setPreviousZxid(previous);
   auto list = txn.initChanges(static_cast<unsigned>(changes.size()));
   for (unsigned i = 0; i < changes.size(); ++i) fill(list[i], changes[i]);
   if (!result.empty()) txn.setResult(as_data(result));
   return wire::flatten(message);
 }
 
-shared_bytes with_epoch_id(const shared_bytes& transaction, epoch_id epoch) {
-  if (epoch == 0) return transaction;
+shared_bytes placed_in_epoch(const shared_bytes& transaction, epoch_id epoch, zxid_t previous) {
+  if (epoch == 0 && previous == 0) return transaction;
   wire::flat_message original(transaction);
   capnp::MallocMessageBuilder copy(static_cast<unsigned>(transaction.size() / sizeof(capnp::word)));
   copy.setRoot(original.get<wire::Transaction>());
-  copy.getRoot<wire::Transaction>().setEpochId(epoch);
+  auto root = copy.getRoot<wire::Transaction>();
+  root.setEpochId(epoch);
+  root.setPreviousZxid(previous);
   return wire::flatten(copy);
 }
 

@@ -60,7 +60,9 @@ class transaction_builder {
   /// Of all acl_before. Counts until it is more than `most`: a few small changes may ask for gigabytes.
   std::size_t acl_before_bytes(std::size_t most) const;
   level_t level() const;  ///< that the ensemble must have
-  shared_bytes build(session_id, std::int64_t time_ms, node_id origin, std::uint64_t request_id, epoch_id = 0);
+  /// `previous`: Transaction.previousZxid.
+  shared_bytes build(session_id, std::int64_t time_ms, node_id origin, std::uint64_t request_id, epoch_id = 0,
+                     zxid_t previous = 0);
 
  private:
   std::size_t max_acl_bytes_;
@@ -68,7 +70,7 @@ class transaction_builder {
   std::vector<std::uint64_t> scratch_;  ///< first segment of every message; stays zero between two
 };
 
-/// A copy of a transaction that an earlier leader may have built.
-shared_bytes with_epoch_id(const shared_bytes& transaction, epoch_id);
+/// A copy of a transaction that an earlier leader may have built, for its place in the present epoch.
+shared_bytes placed_in_epoch(const shared_bytes& transaction, epoch_id, zxid_t previous);
 
 }  // namespace troupe::commit

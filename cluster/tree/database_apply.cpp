@@ -240,6 +240,9 @@ void database::impl::compact() {
 void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<applied_change>& out) {
   if (zxid <= zxid_) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied after " + to_hex(zxid_));
   if (impl_->loading) throw std::logic_error("database: zxid " + to_hex(zxid) + " applied while loading");
+  if (const auto previous = txn.getPreviousZxid(); previous != 0 && previous != zxid_)
+    throw std::logic_error("database: zxid " + to_hex(zxid) + " follows " + to_hex(previous) +
+                           ", but was applied after " + to_hex(zxid_) + "; transactions are missing");
   const auto time_ms = txn.getTimeMs();
   for (auto change : txn.getChanges()) {
     count_work(work_of_change);

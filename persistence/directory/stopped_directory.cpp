@@ -4,6 +4,7 @@
 
 #include "persistence/directory/set_aside.hpp"
 #include "persistence/lmdb/read_only_medium.hpp"
+#include "persistence/log/record_order.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::persistence {
@@ -45,7 +46,7 @@ stopped_directory::stopped_directory(std::filesystem::path directory, medium& on
     place = newest.place();
   }
   for (const auto& r : journal_) {
-    if (!follows(last_, r.zxid))
+    if (!continues(last_, r.zxid, r.payload.view()))
       throw data_damage(place + ": record " + zxid_text(r.zxid) + " does not follow " + zxid_text(last_));
     last_ = r.zxid;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "persistence/log/record_order.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::persistence {
@@ -44,7 +45,7 @@ void journaled_log::recover() {
     waiting_ = journal_->recover();
     place = journal_->place();
     for (auto& r : waiting_) {
-      if (!follows(last, r.zxid))
+      if (!continues(last, r.zxid, r.payload.view()))
         throw data_damage(file_.string() + ": record " + zxid_text(r.zxid) + " does not follow " + zxid_text(last));
       last = r.zxid;
     }

@@ -11,6 +11,7 @@
 #include "persistence/log/log_reading.hpp"
 #include "persistence/log/log_transaction.hpp"
 #include "persistence/log/members_row.hpp"
+#include "persistence/log/record_order.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::persistence {
@@ -42,6 +43,19 @@ bool skip_back(record_cursor& at, std::size_t records) {
     if (!at.prev()) return false;
     --records;
   }
+}
+
+std::optional<std::string_view> intact_payload(const record_cursor& at) {
+  if (!flaw_of(at.zxid(), at.value()).empty()) return std::nullopt;
+  return at.value().substr(record_header_bytes);
+}
+
+/// A record whose row is lost counts too, if the next record shows that it was there.
+bool has_or_has_lost(record_cursor& at, zxid_t zxid) {
+  if (!at.at_or_after(static_cast<std::uint64_t>(zxid))) return false;
+  if (at.zxid() == zxid) return true;
+  const auto previous = zxid_before(at.zxid(), intact_payload(at).value_or(""));
+  return counter_of(zxid) != 0 && epoch_of(previous) == epoch_of(zxid) && zxid <= previous;
 }
 
 }  // namespace
@@ -112,9 +126,9 @@ bool lmdb_log::walk(zxid_t from, const std::function<bool(const log_record&)>& f
   auto last = from;
   for (bool first = found; any; any = c.next(), first = false) {
     const auto zxid = c.zxid();
-    if (!first && !follows(last, zxid))
-      rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
-    if (!f({zxid, shared_bytes::copy_of(verified_payload(*env_, zxid, c.value()))})) break;
+    const auto payload = verified_payload(*env_, zxid, c.value());
+    if (!first) require_no_hole(*env_, last, zxid, payload);
+    if (!f({zxid, shared_bytes::copy_of(payload)})) break;
     note_touched(*env_, *touched_, c.value().size());
     last = zxid;
   }
@@ -246,7 +260,7 @@ void lmdb_log::trim(zxid_t upto) {
   guarded_([&] {
     if (upto <= std::max(trim_to_, now_.state.base)) return;
     auto txn = env_->begin(table_txn::mode::read);
-    if (!record_cursor(*txn, state().base).at(upto))
+    if (record_cursor c(*txn, state().base); !has_or_has_lost(c, upto))
       throw std::logic_error("log: trim up to " + zxid_text(upto) + ", which is not in it; last is " +
                              zxid_text(now_.state.last));
     trim_to_ = upto;
@@ -324,17 +338,14 @@ void lmdb_log::visit(zxid_t after,
     row_prefetch ahead;
     for (bool any = c.at_or_after(static_cast<std::uint64_t>(after) + 1); any; any = c.next()) {
       auto zxid = c.zxid();
-      // Within an epoch a hole tells what was in it.
-      const bool hole = epoch_of(zxid) == epoch_of(last) && zxid - last <= most_missing;
-      if (!follows(last, zxid) && !hole)
-        rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
-      if (hole)
-        for (auto missing = last + 1; missing < zxid; ++missing) f(missing, std::nullopt);
       ahead.before(c.value());
-      if (flaw_of(zxid, c.value()).empty())
-        f(zxid, c.value().substr(record_header_bytes));
-      else
-        f(zxid, std::nullopt);
+      const auto payload = intact_payload(c);
+      // A hole that ends in the epoch in which it begins tells what was in it.
+      const auto previous = zxid_before(zxid, payload.value_or(""));
+      if (epoch_of(previous) == epoch_of(last) && previous - last < most_missing)
+        while (last < previous) f(++last, std::nullopt);
+      require_no_hole(*env_, last, zxid, payload.value_or(""));
+      f(zxid, payload);
       last = zxid;
       if ((since_drop += c.value().size()) > drop_resident_every) env_->drop_resident(), since_drop = 0;
     }

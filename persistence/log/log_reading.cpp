@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "persistence/lmdb/row_prefetch.hpp"
+#include "persistence/log/record_order.hpp"
 
 namespace troupe::persistence {
 
@@ -39,6 +40,11 @@ void note_touched(table_store& env, std::atomic<std::size_t>& touched, std::size
 std::string_view verified_payload(const table_store& env, zxid_t zxid, std::string_view value) {
   if (auto what = flaw_of(zxid, value); !what.empty()) rotten(env, zxid, what);
   return value.substr(record_header_bytes);
+}
+
+void require_no_hole(const table_store& env, zxid_t last, zxid_t next, std::string_view payload) {
+  if (!continues(last, next, payload))
+    rotten(env, next, "does not follow " + zxid_text(last) + ": records between them are missing");
 }
 
 void rotten(const table_store& env, zxid_t zxid, const std::string& what) {
@@ -80,10 +86,9 @@ zab::zab_peer::log_read_result lmdb_log::reading::finish() {
   // A flush may have committed records after `last_`. The journal serves those until the flush has ended.
   for (; any && last != last_ && (found.empty() || bytes < max_bytes_); any = cursor.next()) {
     const auto zxid = cursor.zxid();
-    if (!follows(last, zxid))
-      rotten(*env_, zxid, "does not follow " + zxid_text(last) + ": records between them are missing");
     ahead.before(cursor.value());
     const auto payload = verified_payload(*env_, zxid, cursor.value());
+    require_no_hole(*env_, last, zxid, payload);
     if (!found.empty() && bytes + payload.size() > max_bytes_) break;  // peers refuse a frame with two large ones
     found.emplace_back(zxid, payload);
     bytes += payload.size() + record_header_bytes;

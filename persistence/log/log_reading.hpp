@@ -14,6 +14,8 @@ void note_touched(table_store&, std::atomic<std::size_t>& touched, std::size_t b
 
 /// Throws data_damage if the stored record has a flaw.
 std::string_view verified_payload(const table_store&, zxid_t, std::string_view value);
+/// Throws data_damage if records between `last` and this one are missing.
+void require_no_hole(const table_store&, zxid_t last, zxid_t next, std::string_view payload);
 [[noreturn]] void rotten(const table_store&, zxid_t, const std::string& what);
 
 class lmdb_log::reading final : public log_reading {

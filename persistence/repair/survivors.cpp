@@ -20,6 +20,7 @@
 #include "persistence/log/journal.hpp"
 #include "persistence/log/lmdb_log.hpp"
 #include "persistence/log/log_replay.hpp"
+#include "persistence/log/record_order.hpp"
 #include "persistence/store/file_io.hpp"
 #include "schema/flat_message.hpp"
 
@@ -157,7 +158,8 @@ void survivors::add(const std::filesystem::path& directory, medium& on, std::sha
     if (from.log->journal().id == 0) return;
     journal newest(directory / "log" / "journal", from.log->journal(), on);
     for (auto& r : newest.read_to_end()) {
-      if (!follows(about.last, r.zxid)) throw data_damage(newest.place() + ": does not match the transaction log");
+      if (!continues(about.last, r.zxid, r.payload.view()))
+        throw data_damage(newest.place() + ": does not match the transaction log");
       about.last = r.zxid;
       from.journal.push_back(std::move(r));
     }

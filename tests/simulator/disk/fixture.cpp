@@ -3,6 +3,7 @@
 #include <capnp/message.h>
 
 #include "persistence/store/log_store.hpp"
+#include "schema/flat_message.hpp"
 
 namespace troupe::sim {
 
@@ -47,6 +48,15 @@ void create_nodes(tree::database& db, std::uint32_t from, std::uint32_t to) {
     create.setParentCreates(static_cast<std::int32_t>(i));
     db.apply(make_zxid(1, i), txn.asReader(), out);
   }
+}
+
+/// The first record is a transaction that names its predecessor, as a leader writes it.
+zab::append_records new_epoch_after(zxid_t previous, std::uint32_t count) {
+  auto out = records(epoch_of(previous) + 1, 1, count);
+  capnp::MallocMessageBuilder message;
+  message.initRoot<wire::Transaction>().setPreviousZxid(previous);
+  out.records.front().payload = wire::flatten(message);
+  return out;
 }
 
 class script_builder {
@@ -111,7 +121,8 @@ std::vector<step> build() {
   s.ops("truncate", {zab::truncate_after{make_zxid(1, n)}});
   append(1, 2, 50);
   n -= 1;
-  s.ops("truncate, append, epoch", {zab::truncate_after{make_zxid(1, n)}, records(2, 1, 3), zab::set_current_epoch{2}});
+  s.ops("truncate, append, epoch",
+        {zab::truncate_after{make_zxid(1, n)}, new_epoch_after(make_zxid(1, n), 3), zab::set_current_epoch{2}});
   n = 3;
   for (int i = 0; i < 6; ++i) append(2, 2, 300);
   create_nodes(s.db(), 7, 20);

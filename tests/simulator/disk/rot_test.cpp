@@ -128,7 +128,7 @@ TEST_CASE("a lost commit is not bridged by a block of the next epoch, which foll
   CHECK(has(refusal([&] { open_storage(x.d, settings); }), "journal, byte 0: the block of sequence "));
 }
 
-TEST_CASE("a record that is missing from LMDB is refused, the last one too, unless another epoch follows it") {
+TEST_CASE("a record that is missing from LMDB is refused, also the last one of the log or of an epoch") {
   std::size_t refused = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     CAPTURE(seed);
@@ -142,13 +142,7 @@ TEST_CASE("a record that is missing from LMDB is refused, the last one too, unle
       auto s = open_storage(x.d, node_with(8192));
       differs = difference(s, states()[steps]);
     });
-    if (!differs.empty()) {
-      // The format does not record where an epoch ends, so the loss of the last row before another epoch goes unnoticed.
-      const auto lost = static_cast<zxid_t>(std::stoll(hit.substr(hit.find("key ") + 4)));
-      auto expected = states()[steps];
-      const auto next = expected.log.read(lost, SIZE_MAX).records;
-      CHECK_MESSAGE((!next.empty() && epoch_of(next.front().zxid) != epoch_of(lost)), differs);
-    }
+    CHECK(differs == "");
     refused += !text.empty();
   }
   CHECK(refused > 100);
