@@ -287,6 +287,7 @@ class ensemble::virtual_environment final : public environment, public data_file
   }
   bool take_checkpoint_request() override { return false; }
   void store_damage(persistence::damage what) override { files_.store_damage(what); }
+  std::string discard_stores() override { return files_.discard_stores(); }
 
  private:
   observer& watch() const { return ensemble_.observer_of(node_); }
@@ -520,8 +521,7 @@ void ensemble::start(node_id id) {
   if (links.fresh) config.fenced_by = 0;
   links.timeout_ms = world_.set.link_timeout_ms;
   links.secret = n.file.peer_secret;
-  n.port.emplace(
-      std::move(links), file, [this, id] { return config_of(id); }, n.host, world_.now_ms());
+  n.port.emplace(std::move(links), file, [this, id] { return config_of(id); }, n.host, world_.now_ms());
   n.decides_alone = plan.storage.decides_alone;
   n.started_ms = clock_us(world_, n) / 1000;
   n.has_met_ensemble = false;
@@ -961,7 +961,10 @@ void ensemble::on_fatal(node& n, const msg::fatal& fatal) {
     m.on_disk.heal();
     if (m.refused) return;
     try {
-      persistence::note_damage(small_storage(id).directory, damage, m.on_disk.medium());
+      if (damage == persistence::damage::superseded)
+        persistence::discard_stores(small_storage(id).directory, m.on_disk.medium());
+      else
+        persistence::note_damage(small_storage(id).directory, damage, m.on_disk.medium());
     } catch (const persistence::storage_error&) {
       world_.count("no room to record a repair");  // The node has exited, and its next start meets the cause again.
     }

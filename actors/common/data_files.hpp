@@ -58,6 +58,8 @@ class supervisor_files {
   virtual ~supervisor_files() = default;
   /// Records that the node stops because of corrupt data, so that the next start repairs the data.
   virtual void store_damage(persistence::damage) = 0;
+  /// Deletes the transaction log and the checkpoint, which no actor uses any more. Returns the warning for the operator.
+  virtual std::string discard_stores() = 0;
 };
 
 /// Only the wiring holds all files. The simulator and tests replace them.

@@ -280,8 +280,10 @@ storage open_storage(const storage_settings& s, volume& on) {
     out.healing = set_stores_aside(s.directory, plan.reason_to_repair, plan.more_to_set_aside, on);
   // A node that follows a restore or a recovery has shown that the new data fits, and no node serves until it starts.
   const bool follows_order = !found.has_data() && found.last_order.or_if_corrupt(std::nullopt).has_value();
-  out.warning =
-      check_free_space(s.directory, on.free_bytes(s.directory), s.min_free_bytes, plan.has_data || follows_order);
+  // A node that has discarded its data for a snapshot has freed all that it can.
+  const bool is_repairing = found.repair_step.or_if_corrupt(1) != 0;
+  out.warning = check_free_space(s.directory, on.free_bytes(s.directory), s.min_free_bytes,
+                                 plan.has_data || follows_order || is_repairing);
   if (plan.takes_from_member)
     append_item(out.warning, "; ",
                 s.directory.string() + ": was copied from " + found.owner_text() + ", and now belongs to this node");

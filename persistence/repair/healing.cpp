@@ -74,16 +74,6 @@ std::string clear_damaged_folder(const std::filesystem::path& directory, volume&
   }
 }
 
-std::string discard_stores(const std::filesystem::path& directory, volume& on) {
-  const auto of_damaged = clear_damaged_folder(directory, on);
-  write_note(directory / repair_file, static_cast<char>(step::dropping), "no room for a snapshot", on);
-  finish_moving(directory, false, on);
-  return directory.string() +
-         ": this node has discarded its outdated log and checkpoint to make room for the leader's snapshot, and does "
-         "not vote until it has copied that" +
-         of_damaged;
-}
-
 void open_or_create_stores(const storage_settings& s, volume& on, storage& out) {
   for (const auto* part : {"log", "state"}) on.make_directory(s.directory / part);
   open_stores(s, on, out);
@@ -140,6 +130,16 @@ std::string set_stores_aside(const std::filesystem::path& directory, const std::
          ", and copies the data from its peers. It does not vote until then; no action is needed" + of_damaged;
 }
 
+std::string discard_stores(const std::filesystem::path& directory, volume& on) {
+  const auto of_damaged = clear_damaged_folder(directory, on);
+  write_note(directory / repair_file, static_cast<char>(step::dropping), "no room for a snapshot", on);
+  finish_moving(directory, false, on);
+  return directory.string() +
+         ": this node has discarded its outdated log and checkpoint to make room for the leader's snapshot, and does "
+         "not vote until it has copied that" +
+         of_damaged;
+}
+
 void open_stores_or_heal(const storage_settings& s, volume& on, storage& out) {
   if (!s.heals) return open_stores_warily(s, on, out);
   const auto found = read_directory(s.directory, on);
@@ -158,11 +158,7 @@ void open_stores_or_heal(const storage_settings& s, volume& on, storage& out) {
     open_or_create_stores(s, on, out);
   };
   const auto suspicion = found.suspicion.or_if_corrupt(static_cast<char>(damage::suspected));
-  if (suspicion == static_cast<char>(damage::superseded) && out.healing.empty()) {
-    out.healing = discard_stores(s.directory, on);
-    is_repairing = true;
-    open_or_create_stores(s, on, out);
-  } else if (suspicion == static_cast<char>(damage::beyond_mending) && out.healing.empty()) {
+  if (suspicion == static_cast<char>(damage::beyond_mending) && out.healing.empty()) {
     begin_anew(s.directory.string() + ": corruption was detected before the restart");
   } else {
     try {

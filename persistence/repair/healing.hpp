@@ -6,7 +6,8 @@
 /// has forgotten what it acknowledged and promised, and counts in no quorum of discovery until it has entered an epoch with
 /// everything that was committed (peer_state::lost). So whatever was acknowledged is still decided by those that have it.
 ///
-/// Outdated data that leaves no room for the snapshot of a serving leader (damage::superseded) goes the same way, but is removed.
+/// Outdated data that leaves no room for the snapshot of a serving leader (damage::superseded) goes the same way, but is removed,
+/// and by the process that has decided so. At a later start the disk may have room, and the quorum may need the data.
 ///
 ///   DIR/damaged/     log/, state/ and identity as they were found: one copy, of the last time that the node was whole.
 ///                    After DIR/resync it also has the files that name the ensemble
@@ -26,6 +27,9 @@ namespace troupe::persistence {
 /// Moves both stores and these files to DIR/damaged, and returns the warning for the operator.
 std::string set_stores_aside(const std::filesystem::path& directory, const std::string& why,
                              const std::vector<const char*>& more, volume&);
+
+/// Deletes both stores to make room for a snapshot, and returns the warning for the operator.
+std::string discard_stores(const std::filesystem::path& directory, volume&);
 
 /// open_stores, and what is told above. Fills in `lost`, `damaged` and `healing`.
 void open_stores_or_heal(const storage_settings&, volume&, storage&);

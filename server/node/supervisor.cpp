@@ -51,6 +51,17 @@ bool prepare_repair(supervisor_files& files, persistence::damage what) {
   }
 }
 
+bool make_room_for_snapshot(supervisor_files& files) {
+  try {
+    spdlog::warn(files.discard_stores());
+    return true;
+  } catch (const std::exception& e) {
+    spdlog::critical(
+        fmt::format("stopping instead of restarting, because the outdated data cannot be deleted: {}", e.what()));
+    return false;
+  }
+}
+
 }  // namespace
 
 supervisor::supervisor(caf::actor_config& cfg, caf::execution_unit* host, node_id self, bool decides_alone,
@@ -77,6 +88,8 @@ caf::behavior supervisor::make_behavior() {
       stop(1);
     }
     if (alive_ == 0) {
+      // The data is dispensable only while the leader serves without this node, so no later start may act on this decision.
+      if (discards_stores_ && !was_told_to_stop_ && make_room_for_snapshot(files_)) code_ = starts_again;
       ended_(code_);
       quit();
     }
@@ -90,8 +103,13 @@ caf::behavior supervisor::make_behavior() {
         const bool repairs = m->damage != persistence::damage::none && !decides_alone_;
         if (!stopping_) log_reason_for_stop(*m, repairs);
         stop(1);
+        if (!repairs) return;
+        if (m->damage == persistence::damage::superseded) {
+          discards_stores_ = true;
+          return;
+        }
         // The end of the actor that threw may have been heard of before.
-        if (repairs && prepare_repair(files_, m->damage) && code_ == 1) code_ = starts_again;
+        if (prepare_repair(files_, m->damage) && code_ == 1) code_ = starts_again;
       },
       [this](boxed<msg::members>& m) { decides_alone_ = m->now.quorum({self_}); },
       [this](boxed<msg::shut_down>& m) {

@@ -50,7 +50,8 @@ class supervisor : public isolated_actor<supervisor_inbox, supervisor_recipients
   bool stopping_ = false;
   bool leads_ = false;
   bool was_told_to_stop_ = false;
-  bool leaving_ = false;  ///< it stops as soon as it does not lead any more
+  bool discards_stores_ = false;  ///< once all actors have ended
+  bool leaving_ = false;          ///< it stops as soon as it does not lead any more
   members::unfinished_change change_;
   std::optional<std::int64_t> leave_by_ms_;  ///< set once a stop has waited for that change
 };

@@ -16,7 +16,7 @@ class system_files final : public data_files {
  public:
   /// `listed`: the members in the configuration file, with `moved` set as at the start.
   system_files(std::filesystem::path data_dir, zab::membership listed,
-               persistence::medium& on = persistence::system_medium())
+               persistence::volume& on = persistence::system_volume())
       : data_dir_(std::move(data_dir)), listed_(std::move(listed)), medium_(on), commit_point_(data_dir_, on) {}
 
   void store_members(const zab::membership& now) override {
@@ -52,11 +52,12 @@ class system_files final : public data_files {
   }
 
   void store_damage(persistence::damage what) override { persistence::note_damage(data_dir_, what, medium_); }
+  std::string discard_stores() override { return persistence::discard_stores(data_dir_, medium_); }
 
  private:
   const std::filesystem::path data_dir_;
   const zab::membership listed_;
-  persistence::medium& medium_;
+  persistence::volume& medium_;
   persistence::commit_point_writer commit_point_;
 };
 

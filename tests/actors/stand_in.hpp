@@ -46,6 +46,7 @@ struct no_files : actors::data_files {
     return std::make_unique<persistence::memory_file>();
   }
   void store_damage(persistence::damage) override {}
+  std::string discard_stores() override { return {}; }
 };
 
 /// Spawns and connects an actor.

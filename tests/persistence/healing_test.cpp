@@ -2,7 +2,9 @@
 
 #include "fixture.hpp"
 #include "persistence/directory/small_files.hpp"
+#include "persistence/lmdb/lmdb_env.hpp"
 #include "persistence/repair/survivors.hpp"
+#include "schema/flat_message.hpp"
 
 using namespace troupe;
 using namespace troupe::persistence;
@@ -146,16 +148,62 @@ TEST_CASE("a node that discards its data for a snapshot has lost it, and keeps t
   make_data(s);
   note_damage(s.directory, damage::beyond_mending);
   enter_epoch(s, 7);
-  note_damage(s.directory, damage::superseded);
-  CHECK(has(open_storage(s).healing, "deleted the corrupt copy"));
+  CHECK(has(discard_stores(s.directory, system_volume()), "deleted the corrupt copy"));
   CHECK(!fs::exists(s.directory / "damaged"));
 
   enter_epoch(s, 8);
   system_medium().open(s.directory / resync_file, medium::mode::truncate);
   enter_epoch(s, 9);
-  note_damage(s.directory, damage::superseded);
+  discard_stores(s.directory, system_volume());
+  s.min_free_bytes = std::size_t{1} << 60;  // The disk may still be low.
   CHECK(open_storage(s).lost);
   CHECK(count_earlier_resyncs(s.directory) == 1);
+}
+
+TEST_CASE("a start keeps the data that release 0.11.0 had decided to discard") {
+  scratch dir;
+  const auto s = one_of_several(dir.path / "data");
+  make_data(s);
+  note_damage(s.directory, damage::superseded);
+  const auto opened = open_storage(s);
+  CHECK_FALSE(opened.lost);
+  CHECK(opened.log->state().last == make_zxid(1, 9));
+  CHECK_FALSE(fs::exists(s.directory / suspicion_file));
+}
+
+TEST_CASE("the records of a lost row at the end of an epoch are wanted from others, or trimmed") {
+  scratch dir;
+  const auto s = one_of_several(dir.path / "data");
+  make_data(s);
+  const auto lost = records(1, 10, 11);
+  bool is_checkpointed = false;
+  SUBCASE("after the checkpoint") {}
+  SUBCASE("up to the checkpoint") { is_checkpointed = true; }
+  {
+    auto st = open_storage(s);
+    write(*st.log, {lost, zab::set_accepted_epoch{2}, zab::set_current_epoch{2}});
+    capnp::MallocMessageBuilder message;
+    message.initRoot<wire::Transaction>().setPreviousZxid(make_zxid(1, 11));
+    write(*st.log, {zab::append_records{{{make_zxid(2, 1), wire::flatten(message)}}}});
+    auto delta = st.database->take_delta();
+    delta.zxid = make_zxid(1, 11);
+    if (is_checkpointed) st.state->write(delta);
+  }
+  {
+    lmdb_env env(s.directory / "log", s.map_size_bytes, {"records", "epochs"});
+    const auto txn = env.begin(table_txn::mode::write);
+    txn->erase(0, static_cast<std::uint64_t>(make_zxid(1, 11)));
+    txn->commit();
+  }
+  CHECK_THROWS_AS(open_storage(s).log->read(make_zxid(1, 9), SIZE_MAX), data_damage);
+  note_damage(s.directory, damage::suspected);
+  const auto st = open_storage(s);
+  CHECK_FALSE(st.lost);
+  if (!is_checkpointed) {
+    CHECK(st.damaged == std::vector{make_zxid(1, 10), make_zxid(1, 11)});
+    write(*st.log, {zab::mend_records{lost.records}});
+  }
+  CHECK(st.log->read(st.log->state().base, SIZE_MAX).records.size() == (is_checkpointed ? 1 : 12));
 }
 
 TEST_CASE("later resyncs and repairs keep the data from before each resync") {
