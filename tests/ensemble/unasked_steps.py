@@ -174,6 +174,28 @@ class Restores(CarelessTest):
     def test_the_nodes_keep_their_data_if_a_follower_restarts_while_the_new_tree_is_written(self):
         self.check_restore_is_abandoned(restarts=True)
 
+    def test_a_restore_finishes_if_a_follower_dies_before_it_has_set_its_data_aside(self):
+        self.check_restore_goes_on_without_node_3(once_set_aside_on=1)
+
+    def test_a_restore_finishes_if_a_follower_dies_after_it_has_set_its_data_aside(self):
+        self.check_restore_goes_on_without_node_3(once_set_aside_on=3)
+
+    def check_restore_goes_on_without_node_3(self, once_set_aside_on):
+        e = self.begin_with_backups()
+        command = self.enterContext(subprocess.Popen([harness.EXECUTABLE, "restore", self.file(1), "--replace", "--yes"], text=True,
+                                                     stdout=subprocess.DEVNULL, stderr=subprocess.PIPE))
+        self.addCleanup(command.kill)
+        e.wait_for(lambda: self.set_aside(once_set_aside_on), "the data is set aside")
+        e.kill(3)
+        complaints = command.communicate(timeout=3 * harness.PATIENCE_S)[1]
+        self.assertEqual(command.returncode, 0, complaints)
+        self.create(2, "/later")
+        if not self.set_aside(3):
+            e.wipe(3)
+        e.start(3)
+        self.check_one_tree((1, 2, 3), "/archived", "/later")
+        e.wait_for(lambda: "observer" not in e.member("list"), "node 3 votes again")
+
     def check_restore_is_abandoned(self, restarts):
         e = self.begin_with_backups()
         signals = self.scratch()

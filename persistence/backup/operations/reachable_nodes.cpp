@@ -1,6 +1,8 @@
 #include "persistence/backup/operations/reachable_nodes.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <iterator>
 #include <set>
 
 #include "cluster/members/addresses.hpp"
@@ -102,6 +104,7 @@ std::vector<node_id> reachable_nodes::repeat_orders(const condition& is_done) {
   for (const auto& [id, given] : standing_) calls.push_back({found_.addresses.at(id), given});
   const auto answers = channel_.exchange(calls);
   std::vector<node_id> pending;
+  answered_.clear();
   for (std::size_t index = 0; index < calls.size(); ++index) {
     const auto id = calls[index].order.to;
     const auto& state = answers[index].state;
@@ -109,9 +112,31 @@ std::vector<node_id> reachable_nodes::repeat_orders(const condition& is_done) {
       throw std::runtime_error(
           node_list_text({id}) + " refuses: " + state->refusal +
           ". No data was deleted; see `troupe status`, and run this command again if no node serves");
+    if (state || answers[index].starting)
+      silent_since_ms_.erase(id);
+    else
+      silent_since_ms_.try_emplace(id, env_.now_ms());
+    if (state && !state->restarting) answered_.push_back(*state);
     if (!state || state->restarting || !is_done(*state)) pending.push_back(id);
   }
   return pending;
+}
+
+void reachable_nodes::tolerate_losses(const zab::membership& members) {
+  for (const auto& node : found_.states) quorums_.push_back(node.members);
+  quorums_.push_back(members);
+}
+
+/// Empty if the command cannot do without them.
+std::vector<node_id> reachable_nodes::lost_followers() const {
+  if (quorums_.empty()) return {};
+  const auto is_lost = [this](const orders::node_state& node) {
+    const auto since = silent_since_ms_.find(node.id);
+    return node.id != source_ && since != silent_since_ms_.end() && env_.now_ms() - since->second >= silent_follower_ms;
+  };
+  const auto left = found_.ids_where(std::not_fn(is_lost));
+  if (!std::ranges::all_of(quorums_, [&](const zab::membership& members) { return members.quorum(left); })) return {};
+  return found_.ids_where(is_lost);
 }
 
 void reachable_nodes::await(const std::string& what, const std::function<std::vector<node_id>()>& pending) {
@@ -172,21 +197,38 @@ void reachable_nodes::make_follow(const lineage& target, const zab::membership& 
       return now.has_carried_out(standing_.at(now.id));
     });
     std::erase(pending, source_);
+    for (const auto id : lost_followers()) std::erase(pending, id);
     // A node may have died since the bootstrap.
     return serves ? std::vector<node_id>{} : pending;
   });
 }
 
-void reachable_nodes::await_write(const restore_id& mark) {
+std::vector<node_id> reachable_nodes::await_write(const restore_id& mark) {
   std::vector<node_id> late;
+  std::vector<node_id> lost_voters;
   auto unwritten_ms = env_.now_ms();
   await("the first write", [&] {
     late = repeat_orders([&](const auto& now) { return now.has_written && now.data.mark == mark; });
     if (late.size() == standing_.size()) unwritten_ms = env_.now_ms();
-    return env_.now_ms() - unwritten_ms < wait_notice_ms ? late : std::vector<node_id>{};
+    const auto lost = lost_followers();
+    const auto is_idle = [&](const orders::node_state& now) { return !now.serving && now.data.mark == mark; };
+    if (answered_.size() + lost.size() == standing_.size() && std::ranges::all_of(answered_, is_idle))
+      std::ranges::copy_if(lost, std::back_inserter(lost_voters),
+                           [this](node_id id) { return quorums_.back().votes(id); });
+    return lost_voters.empty() && env_.now_ms() - unwritten_ms < wait_notice_ms ? late : std::vector<node_id>{};
   });
-  if (!late.empty()) env_.warn("the ensemble serves without " + node_list_text(late) + " so far; see `troupe status`");
+  if (lost_voters.empty() && !late.empty())
+    env_.warn("the ensemble serves without " + node_list_text(late) + " so far; see `troupe status`");
   send_to_all(orders::verb::release);
+  return lost_voters;
+}
+
+const ensemble_survey& reachable_nodes::begin_again() {
+  found_.states = std::exchange(answered_, {});
+  standing_.clear();
+  silent_since_ms_.clear();
+  ticket_ = std::uint64_t{env_.random()} + 1;  // A node carries out one order for each ticket.
+  return found_;
 }
 
 /// The answers have the order of `found_.states`.

@@ -36,6 +36,8 @@ class reachable_nodes {
   /// A node does not answer while it rewrites and loads a large tree.
   static constexpr std::int64_t default_timeout_ms = 600'000;
   static constexpr std::int64_t poll_ms = 100;
+  /// A follower only moves its files, and answers again as soon as its process has started.
+  static constexpr std::int64_t silent_follower_ms = 20'000;
 
   reachable_nodes(environment&, node_channel&, std::int64_t timeout_ms = default_timeout_ms);
 
@@ -58,8 +60,14 @@ class reachable_nodes {
   lineage await_founding(const orders::order&, bool sends);
   /// Makes all other nodes set their data aside, and wait for this history.
   void make_follow(const lineage&, const zab::membership&, bool even_if_serving, std::uint8_t wanted_voters);
-  /// Returns when the ensemble with this mark has committed a write. Warns of nodes that do not serve soon after.
-  void await_write(const restore_id& mark);
+  /// From now on the waits give up on followers that stay silent. The other nodes must be a quorum of these members, and of all members
+  /// that were surveyed, or the silent nodes could go on serving the old data together with unreachable ones.
+  void tolerate_losses(const zab::membership&);
+  /// Returns nothing when the ensemble with this mark has committed a write, and warns of nodes that do not serve soon after.
+  /// Returns the voters that it has given up on, if no node has written.
+  std::vector<node_id> await_write(const restore_id& mark);
+  /// After await_write has given up. Begins another run, as if the nodes that are left had just answered a survey.
+  const ensemble_survey& begin_again();
 
  private:
   using condition = std::function<bool(const orders::node_state&)>;
@@ -68,6 +76,7 @@ class reachable_nodes {
   void note_start(node_id);
   std::vector<node_channel::answer> send_to_all(orders::verb);
   std::vector<node_id> repeat_orders(const condition& is_done);
+  std::vector<node_id> lost_followers() const;
   void await(const std::string& what, const std::function<std::vector<node_id>()>& pending);
 
   environment& env_;
@@ -79,6 +88,9 @@ class reachable_nodes {
   std::map<node_id, std::int64_t> seen_starting_ms_;
   /// Each poll repeats them, which renews the claims, and reaches a node that has crashed in between.
   std::map<node_id, orders::order> standing_;
+  std::vector<orders::node_state> answered_;         ///< the last poll, without the nodes that are restarting
+  std::map<node_id, std::int64_t> silent_since_ms_;  ///< no poll has had a sign of life since then
+  std::vector<zab::membership> quorums_;             ///< see tolerate_losses; the last has the new members
 };
 
 }  // namespace troupe::backup

@@ -1,6 +1,7 @@
 #include "persistence/backup/operations/replacement.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "base/hex.hpp"
 #include "persistence/backup/operations/replacement_input.hpp"
@@ -203,6 +204,29 @@ lineage replacement::restore(const orders::order& found, std::filesystem::path& 
   return founded;
 }
 
+/// The first epoch needs every voter. So the nodes that are left recover the restored data, which loses nothing that the plan keeps.
+lineage replacement::found_again_without(const std::vector<node_id>& lost_voters) try {
+  env_.warn(
+      std::format("the restore goes on without {}: no answer for {} s. A node that is left out joins when it "
+                  "starts without data, or after `touch DATA-DIR/resync`",
+                  node_list_text(lost_voters), reachable_nodes::silent_follower_ms / 1000));
+  const auto& left = nodes_.begin_again();
+  plan_.wanted_voters = std::max(plan_.wanted_voters, static_cast<std::uint8_t>(plan_.members.voters()));
+  for (auto& one : plan_.members.members)
+    one = {.id = one.id, .observer = one.observer || left.find(one.id) == nullptr, .address = one.address};
+  for (const auto& node : left.states) {
+    plan_.epoch_of_nodes = std::max({plan_.epoch_of_nodes, node.accepted_epoch, node.data.epoch});
+    if (plan_.members.votes(node.id) && is_older(left.find(plan_.source)->data, node.data)) plan_.source = node.id;
+  }
+  plan_.first_epoch = first_epoch({{plan_.epoch_of_nodes}}, env_.now_ms());
+  nodes_.tolerate_losses(plan_.members);
+  nodes_.claim(plan_.source);
+  return recover({.what = orders::verb::found, .members = plan_.members, .wanted_voters = plan_.wanted_voters});
+} catch (const std::runtime_error& e) {
+  throw std::runtime_error(std::format("the data is restored, but the attempt to go on without {} has failed: {}",
+                                       node_list_text(lost_voters), e.what()));
+}
+
 std::filesystem::path replacement::execute() {
   require_consent();
   if (plan_.awaits_lease) await_lease_expiry(env_, now_.repository.lease, now_.now_ms);
@@ -212,8 +236,12 @@ std::filesystem::path replacement::execute() {
   const orders::order found{
       .what = orders::verb::found, .members = plan_.members, .wanted_voters = plan_.wanted_voters};
   std::filesystem::path set_aside;
+  const bool awaits_service = now_.runs && now_.here.peer_address;
+  if (restore_ && awaits_service) nodes_.tolerate_losses(plan_.members);
   const auto founded = restore_ ? restore(found, set_aside) : recover(found);
-  if (now_.runs && now_.here.peer_address) nodes_.await_write(founded.mark);
+  if (!awaits_service) return set_aside;
+  for (auto lost = nodes_.await_write(founded.mark); !lost.empty();)
+    lost = nodes_.await_write(found_again_without(lost).mark);
   return set_aside;
 }
 

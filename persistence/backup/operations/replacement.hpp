@@ -43,6 +43,7 @@ class replacement {
   void while_paused(const std::function<void(const ordered_directory&)>&);
   lineage recover(orders::order);
   lineage restore(const orders::order&, std::filesystem::path& set_aside);
+  lineage found_again_without(const std::vector<node_id>& lost_voters);
 
   environment& env_;
   node_channel& channel_;
