@@ -61,10 +61,10 @@ log_records oracle::require_created(const command_machine& machine, zxid_t annou
 
 void oracle::require_deletion(const backup::undelete_plan& plan, const std::string& path, zxid_t last_deleted) const {
   const auto& found = plan.undone.value();
-  if (found.last < last_deleted)
-    wrong_loss("undelete undoes " + to_hex(found.last) + ", but " + path + " was deleted again at " +
+  if (found.last.zxid < last_deleted)
+    wrong_loss("undelete undoes " + to_hex(found.last.zxid) + ", but " + path + " was deleted again at " +
                to_hex(last_deleted));
-  const auto history = nodes_.history_up_to(found.first);
+  const auto history = nodes_.history_up_to(found.first.zxid);
   require_tree(plan.earlier->tree(), history.size() < 2 ? 0 : history[history.size() - 2].zxid);
 }
 

@@ -83,7 +83,7 @@ void recovery_operator::undelete() {
         choose_moment(nodes_.watch().committed(), backup::coverage_of(listing()).ranges.back(), chance_, request.when);
   request.copies = moment && !chance_.one_in(3);
   undelete_oracle judge(world_, nodes_, repository_, request, moment.value_or(deleted.second), leader);
-  const auto command = [&] {
+  const auto attempt = [&] {
     judge.on_start();
     backup::undelete_history history(machine, request);
     std::unique_ptr<tree::database> served;
@@ -95,10 +95,22 @@ void recovery_operator::undelete() {
     });
     observed_ensemble running(nodes_.watch(), leader, machine, judge);
     history.catch_up(running);
-    const auto plan = history.plan();
+    auto plan = history.plan();
     judge.require_state(plan);
     if (request.copies) world_.count("restore of a path");
-    write_back(plan.earlier->tree(), request, judge);
+    if (!plan.undone) return write_back(plan.earlier->tree(), request, judge);
+    judge.require_own_deletes_return(history, plan);
+    write_back(*oracle_.tree_at(plan.point.zxid), request, judge);
+  };
+  const auto command = [&] {
+    try {
+      attempt();
+    } catch (const backup::unclear_beginning& refused) {
+      if (!judge.has_deletion_below(0)) throw;
+      world_.count("undelete with a chosen beginning");
+      request.since = refused.earliest;
+      attempt();
+    }
   };
   run("undelete", machine, command,
       [&](const std::runtime_error&) { return judge.is_justified(std::current_exception(), saw_gap_); });

@@ -4,6 +4,7 @@
 
 #include "base/hex.hpp"
 #include "cluster/tree/path.hpp"
+#include "persistence/log/log_replay.hpp"
 #include "schema/expiring.hpp"
 #include "schema/flat_message.hpp"
 
@@ -186,6 +187,33 @@ void undelete_oracle::require_state(const backup::undelete_plan& plan) const {
   if (plan.point.time_ms > *when.time_ms) world_.breach("loss_as_announced", ends + ", from after the requested time");
 }
 
+void undelete_oracle::require_own_deletes_return(const backup::undelete_history& history,
+                                                 backup::undelete_plan& plan) const {
+  std::map<std::pair<zxid_t, std::string>, std::string> returned;
+  history.replay_deletion(plan, [&](const tree::database& before, const backup::deleted_znode& znode, bool returns) {
+    if (returns) returned[{znode.zxid, znode.path}] = before.data_of(*before.find(znode.path));
+  });
+  const auto records = nodes_.history_up_to(plan.undone.value().last.zxid);
+  const auto session = wire::flat_message(records.back().payload).get<wire::Transaction>().getSession();
+  const auto tree = oracle_.tree_at(plan.point.zxid);
+  std::vector<tree::applied_change> applied;
+  for (const auto& record : records) {
+    if (record.zxid <= plan.point.zxid) continue;
+    wire::flat_message message(record.payload);
+    const auto transaction = message.get<wire::Transaction>();
+    for (const auto change : transaction.getChanges()) {
+      const std::string path(wire::view(change.getPath()));
+      const bool is_own = session != 0 && transaction.getSession() == session && lies_below(path, request_.path);
+      const bool must_return = change.isDelete() && (is_own || path == request_.path);
+      if (!must_return || tree->find(path) == nullptr || has_ephemeral_at(*tree, path)) continue;
+      const auto found = returned.find({record.zxid, path});
+      if (found == returned.end() || found->second != tree->data_of(*tree->find(path)))
+        world_.breach("loss_as_announced", "undelete does not return " + path + " as of " + to_hex(record.zxid));
+    }
+    persistence::apply_record(*tree, record, applied);
+  }
+}
+
 bool undelete_oracle::is_justified(const std::exception_ptr& failure, bool saw_gap) const try {
   std::rethrow_exception(failure);
 } catch (const subtrees::refusal&) {
@@ -203,9 +231,12 @@ bool undelete_oracle::is_justified(const std::exception_ptr& failure, bool saw_g
 } catch (const backup::unreachable_moment&) {
   return is_before_last_range();
 } catch (const backup::ambiguous_deletion&) {
-  return has_later_deletion_below();
+  return has_deletion_below(target_);
 } catch (const backup::ambiguous_time&) {
   return oracle_.is_ambiguous(request_.when);
+} catch (const backup::invalid_request&) {
+  // The repository may have lost the chosen beginning since the first attempt.
+  return request_.since != 0 && (saw_gap || is_before_last_range());
 } catch (const persistence::storage_error&) {
   // The command reads the node's files only before it connects.
   return server_ == nullptr && !request_.data.empty() && is_source_disturbed();
@@ -246,13 +277,14 @@ bool undelete_oracle::is_before_last_range() const {
   const auto range = backup::coverage_of(repository_.inspect().list_readable()).ranges.back();
   const auto& when = request_.when;
   if (when.time_ms) return *when.time_ms < range.first_ms;
+  if (request_.since != 0) return request_.since <= range.first;
   return when.zxid ? target_ < range.first : target_ <= range.first;
 }
 
-bool undelete_oracle::has_later_deletion_below() const {
+bool undelete_oracle::has_deletion_below(zxid_t from) const {
   const auto is_in = [&](const log_records& history) {
     return std::ranges::any_of(last_deletions(history), [&](const auto& later) {
-      return lies_below(later.first, request_.path) && later.second >= target_;
+      return lies_below(later.first, request_.path) && later.second >= from;
     });
   };
   // Nothing records where a restore has left a history without an id, so the command also sees what the restore has undone.

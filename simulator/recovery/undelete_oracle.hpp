@@ -28,6 +28,10 @@ class undelete_oracle {
   void on_connection_lost(const command_session&);
 
   void require_state(const backup::undelete_plan&) const;
+  /// Replays the deletion. Each znode that the deleting session has deleted must return, with the data that it had last.
+  void require_own_deletes_return(const backup::undelete_history&, backup::undelete_plan&) const;
+  /// True if a znode below the path was deleted by this transaction or a later one.
+  bool has_deletion_below(zxid_t from) const;
   /// `saw_gap`: the log archive had a gap during the command.
   bool is_justified(const std::exception_ptr& failure, bool saw_gap) const;
 
@@ -38,7 +42,6 @@ class undelete_oracle {
   bool may_close(const command_session&) const;
   zxid_t archive_end() const;
   bool is_before_last_range() const;
-  bool has_later_deletion_below() const;
   bool passes_for_other_ensemble(const backup::undelete_plan&) const;
   bool is_source_disturbed() const;
   bool has_source_trimmed() const;

@@ -11,6 +11,7 @@ import time
 import unittest
 
 from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
 
 import harness
@@ -19,6 +20,7 @@ import harness
 class OneNode(harness.CommandTest):
     """A node whose backups are taken by hand, or by itself if the class sets `policy`."""
     policy = None
+    more_settings = ()
 
     def setUp(self):
         super().setUp()
@@ -28,6 +30,7 @@ class OneNode(harness.CommandTest):
         settings = {"backup": '{to = "%s", %s}' % (self.store, self.policy), "snapshot-distance": 1} if self.policy else {}
         settings["super-digest"] = '"%s"' % make_digest_acl("super", "pass").id.id
         settings["container-check-interval"] = "1s"
+        settings.update(self.more_settings)
         self.node = harness.Ensemble(1, settings)
         self.addCleanup(self.node.close)
         self.data = pathlib.Path(self.node.data(1))
@@ -211,13 +214,79 @@ class Archive(OneNode):
         self.assertEqual(self.client.get("/a")[0], b"first")
 
 
-class Undelete(OneNode):
+class UndeleteTest(OneNode):
     """The base backup is older than all that happens, so everything comes from the node's log."""
 
     def setUp(self):
         super().setUp()
         self.back_up()
         self.undelete = ("undelete", f"--repository={self.store}", f"--data={self.data}", *self.server)
+
+    def fill(self, top, count):
+        """Returns the paths of the children, each of which has its path as its value."""
+        return [self.client.create(f"{top}/{n:02}", f"{top}/{n:02}".encode(), makepath=True) for n in range(count)]
+
+    def choices(self, top):
+        """The options that a refusal offers, by their number of znodes."""
+        code, out, err = self.run_troupe(*self.undelete, top)
+        self.assertEqual((code, self.client.exists(top)), (1, None), out)
+        return {int(count): option for option, count in re.findall(r"(--since=\w+) restores (\d+) znode", err)}
+
+
+class UndeleteWithLocalSessions(UndeleteTest):
+    more_settings = (("local-sessions", "true"),)
+
+    def test_a_subtree_returns_with_all_its_values(self):
+        paths = self.fill("/app", 50)
+        self.client.delete("/app", recursive=True)
+        self.assertIn("51 created", self.output_of(*self.undelete, "/app"))
+        self.assertEqual([self.client.get(path)[0].decode() for path in paths], paths)
+
+
+class Undelete(UndeleteTest):
+    def test_a_znode_returns_as_it_was_just_before_its_own_deletion(self):
+        first, second = self.fill("/app", 2)
+        self.client.delete(first)
+        self.connect().set(second, b"2")
+        self.client.delete("/app", recursive=True)
+        self.output_of(*self.undelete, "/app")
+        self.assertEqual((self.client.get(first)[0], self.client.get(second)[0]), (first.encode(), b"2"))
+
+    def test_the_operator_chooses_if_a_worker_has_deleted_finished_jobs_and_then_its_queue(self):
+        producer = self.connect()
+        waiting = []
+        for finished in self.fill("/queue", 10):
+            self.client.delete(finished)
+            waiting.append(producer.create("/queue/job-", b"waits", sequence=True))
+        self.client.delete("/queue", recursive=True)
+        choices = self.choices("/queue")
+        self.assertEqual(max(choices), 21)
+        self.assertIn("11 created", self.output_of(*self.undelete, "/queue", choices[11]))
+        self.assertCountEqual(["/queue/" + name for name in self.client.get_children("/queue")], waiting)
+
+    def test_the_operator_chooses_if_an_earlier_deletion_has_stopped_halfway(self):
+        paths = self.fill("/app/open", 3) + self.fill("/app/sealed", 4)
+        self.client.set_acls("/app/sealed", [make_acl("world", "anyone", read=True, admin=True)])
+        self.client.delete("/app/open", recursive=True)
+        self.assertRaises(NoAuthError, self.client.delete, "/app/sealed", recursive=True)
+        second = self.connect()
+        second.set_acls("/app/sealed", [make_acl("world", "anyone", all=True)])
+        second.delete("/app", recursive=True)
+        choices = self.choices("/app")
+        self.assertCountEqual(choices, (6, 10))
+        self.assertIn("! /app/open/0", self.output_of(*self.undelete, "/app", choices[6], "--dry-run"))
+        self.assert_fails((*self.undelete, "/app", "--since=0x100000001"), "cannot have begun")
+        self.assertIn("10 created", self.output_of(*self.undelete, "/app", choices[10]))
+        self.assertEqual([self.client.get(path)[0].decode() for path in paths], paths)
+
+    def test_a_parent_that_another_session_has_deleted_returns_with_its_children(self):
+        (child,) = self.fill("/app/a", 1)
+        self.client.set("/app/a", b"parent")
+        self.client.delete(child)
+        self.connect().delete("/app/a")
+        self.client.delete("/app")
+        self.assertIn("3 created", self.output_of(*self.undelete, "/app"))
+        self.assertEqual(self.client.get("/app/a")[0], b"parent")
 
     def test_a_recursive_delete_is_undone_with_data_acls_kinds_and_counters(self):
         self.client.create("/queue/old", makepath=True)
@@ -235,7 +304,7 @@ class Undelete(OneNode):
         self.undelete += ("--auth=super:pass",)
         self.assertIn('+ /queue/sealed/secret "s"', self.output_of(*self.undelete, "/queue", "--dry-run"))
         self.assertIsNone(self.client.exists("/queue"))
-        self.assertIn(f"/queue as of {last:#x} ", self.output_of(*self.undelete, "/queue"))
+        self.assertIn(f"beginning with {last + 1:#x} ", self.output_of(*self.undelete, "/queue"))
         self.assertEqual(self.next_number(), 23)
         self.stop()
         differences = self.run_troupe("diff", f"{self.data}@{last:#x}", self.data)[1]
@@ -256,25 +325,23 @@ class Undelete(OneNode):
         self.client.delete("/jobs/a")
         self.connect().delete("/jobs/b")
         self.client.delete("/jobs", recursive=True)
-        self.assertIn("! /jobs/b is not restored: another session", self.output_of(*self.undelete, "/jobs"))
+        output = self.output_of(*self.undelete, "/jobs")
+        self.assertIn("! /jobs/b is not restored: another session", output)
         self.assertCountEqual(self.client.get_children("/jobs"), "ac")
+        self.assertIn("1 created", self.output_of(*self.undelete, "/jobs", re.search(r"(?m)^--at=\w+", output)[0]))
 
     def test_without_backups_the_log_of_a_stopped_node_is_advised(self):
         for place in self.server[0], f"--config-file={self.node.path(1, 'node.conf')}":
             self.assert_fails(("undelete", "/a", place), "troupe tree --data=DATA-DIR --path=/a --at=ZXID`. ZXID is the last transaction before")
 
-    def test_the_deletes_of_another_session_are_listed_with_the_moment_that_undoes_them(self):
-        self.client.create("/app/old", makepath=True)
-        self.client.delete("/app/old")
-        for name in "ab":
-            self.client.create(f"/app/{name}/child", makepath=True)
-        self.output_of("cli", *self.server, "deleteall", "/app/a")
+    def test_an_earlier_delete_is_listed_with_the_option_that_undoes_it(self):
+        earlier, _ = self.fill("/app", 2)
+        self.output_of("cli", *self.server, "delete", earlier)
         self.client.delete("/app", recursive=True)
         output = self.output_of(*self.undelete, "/app")
-        self.assertEqual(self.client.get_children("/app"), ["b"])
-        self.assertIn("! /app/old is not restored: it was ephemeral or absent", output)
-        self.assertIn("! /app/a/child is not restored: another session", output)
-        self.assertIn("2 created", self.output_of(*self.undelete, "/app", re.search(r"(?m)^--at=\w+", output)[0]))
+        self.assertEqual(self.client.get_children("/app"), ["01"])
+        since = re.search(rf"(?m)^! {earlier} is not restored: .*(--since=\w+)", output)[1]
+        self.assertIn("1 created", self.output_of(*self.undelete, "/app", since))
 
     def test_the_jobs_of_a_recreated_queue_are_overwritten_only_on_request(self):
         job = self.client.create("/jobs/job-", b"old", sequence=True, makepath=True)
@@ -504,14 +571,13 @@ class NewEnsemble(OneNode):
         self.assertEqual((self.client.get("/a")[0], self.client.exists("/lock")), (b"first", None))
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")
-    def test_new_directories_ask_for_the_attribute_nocow(self):
+    def test_only_the_mapped_lock_files_ask_for_the_attribute_nocow(self):
         """Only Btrfs keeps the attribute, so the test looks at the system calls."""
         self.back_up()
         calls = self.dir / "calls"
         subprocess.run(["strace", "-fy", "-etrace=ioctl", f"-o{calls}", harness.EXECUTABLE, "restore", f"--repository={self.store}",
                         f"--into={self.dir}/new"], check=True, stdout=subprocess.DEVNULL)
-        for folder in "new", "log", "state":
-            self.assertRegex(calls.read_text(), rf"/{folder}>, FS_IOC_SETFLAGS, .*NOCOW")
+        self.assertEqual(set(re.findall(r"([^/]*)>, FS_IOC_SETFLAGS, .*NOCOW", calls.read_text())), {"lock.mdb"})
 
     def test_no_session_survives_a_restore(self):
         self.assert_session_expires(lambda: self.output_of("restore", f"--repository={self.store}", f"--into={self.data}", "--replace"))

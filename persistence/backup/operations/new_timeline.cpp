@@ -10,13 +10,7 @@
 
 namespace troupe::backup {
 
-namespace {
-
-/// For the elections that the source has missed.
-constexpr std::int64_t epochs_ahead = 1000;
 static_assert(epochs_ahead >= persistence::epochs_between_histories);
-
-}  // namespace
 
 epoch_t first_epoch(const std::vector<known_epoch>& sources, std::int64_t now_ms) {
   std::int64_t first = 0;

@@ -27,6 +27,9 @@ class ambiguous_time : public invalid_request {
   using invalid_request::invalid_request;
 };
 
+/// A new ensemble begins so far above its source, for the elections that the source has missed.
+inline constexpr std::int64_t epochs_ahead = 1000;
+
 /// The highest epoch that a repository or a data directory shows.
 struct known_epoch {
   epoch_t epoch = 0;

@@ -23,6 +23,14 @@ class ambiguous_deletion : public std::runtime_error {
   using runtime_error::runtime_error;
 };
 
+/// The log does not show where the deletion of the path began.
+class unclear_beginning : public std::runtime_error {
+ public:
+  unclear_beginning(const std::string& what, zxid_t earliest_choice) : runtime_error(what), earliest(earliest_choice) {}
+
+  zxid_t earliest;  ///< a value for undelete_request::since
+};
+
 /// The node has trimmed transactions that the command was about to read.
 class node_log_trimmed : public std::runtime_error {
  public:

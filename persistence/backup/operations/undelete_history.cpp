@@ -1,6 +1,9 @@
 #include "persistence/backup/operations/undelete_history.hpp"
 
 #include <algorithm>
+#include <format>
+#include <ranges>
+#include <unordered_set>
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
@@ -37,8 +40,8 @@ void require_no_hidden_deletion(environment& env, const undelete_request& reques
   }
 }
 
-std::string undo_hint(zxid_t first, const std::string& what, std::int64_t time_ms) {
-  return "\n--at=" + to_hex(first) + " undoes the deletion of " + what + " at " + utc_text(time_ms);
+std::string undo_hint(std::string_view option, zxid_t first, const std::string& what, std::int64_t time_ms) {
+  return std::format("\n{}={} undoes the deletion of {} at {}", option, to_hex(first), what, utc_text(time_ms));
 }
 
 /// A copy may do without the newest base backup, as a restore does.
@@ -166,7 +169,7 @@ deletion_search undelete_history::search_deletions(const progress& told) const {
   std::ranges::sort(starts, {}, &manifest::checkpoint);
   // Most deletions are recent, so the search begins at the newest base backup, and doubles its reach.
   for (std::size_t bases = 1;; bases = std::min(2 * bases, all_.bases.size())) {
-    deletion_search search(request_.path);
+    deletion_search search(request_.path, request_.since);
     const auto add = [&](const log_record& record) {
       told(0, 0);
       if (inherited.contains(record.zxid)) search.add(record);
@@ -183,19 +186,26 @@ undelete_plan undelete_history::undo_last_deletion(const progress& told) const {
   const auto search = search_deletions(told);
   const auto& found = search.found();
   require_no_gap_since(found.value_or(deletion{}));
-  require_no_hidden_deletion(env_, request_, all_, found ? found->last : 0);
+  require_no_hidden_deletion(env_, request_, all_, found ? found->last.zxid : 0);
+  if (found && request_.since != 0 && found->first.zxid != request_.since)
+    throw invalid_request(
+        std::format("undelete: the deletion of {} at {} cannot have begun with --since={}; `troupe log --path={}` "
+                    "lists the deletes",
+                    path, to_hex(found->last.zxid), to_hex(request_.since), path));
   std::string choices;
   for (const auto& below : search.found_below())
-    choices += undo_hint(below.first, std::to_string(below.znodes) + " of the znodes below " + path, below.last_ms);
+    choices += undo_hint("--at", below.first.zxid, std::format("{} of the znodes below {}", below.znodes, path),
+                         below.last.time_ms);
   // Only the operator knows which deletion was the accident, and which a redeployment or ordinary work.
-  if (found && !choices.empty())
+  if (found && !choices.empty() && request_.since == 0) {
+    for (const auto& first : found->choices.empty() ? std::vector{found->first} : found->choices)
+      choices += undo_hint("--since", first.zxid, path + " itself, which began", first.time_ms);
     throw ambiguous_deletion(path +
-                             " was created again, and has lost znodes since; nothing was changed. Choose a moment:" +
-                             undo_hint(found->first, path + " itself", found->last_ms) + choices);
+                             " was created again, and has lost znodes since; nothing was changed. Choose:" + choices);
+  }
+  if (found && !found->choices.empty()) offer_beginnings(*found, told);
   if (found) {
-    auto when = request_.when;
-    when.zxid = found->first - 1;
-    auto planned = state_at(when, told);
+    auto planned = state_before(found->first.zxid, told);
     planned.undone = found;
     return planned;
   }
@@ -203,6 +213,66 @@ undelete_plan undelete_history::undo_last_deletion(const progress& told) const {
   throw no_deletion(path + " was not deleted since " + utc_text(begins_ms) +
                     ", where the repository begins; name the deleted znode itself, or a moment with --at" +
                     other_series_hint(all_, {}) + choices);
+}
+
+undelete_plan undelete_history::state_before(zxid_t first, const progress& told) const {
+  auto when = request_.when;
+  when.zxid = first - 1;
+  return state_at(when, told);
+}
+
+/// Calls `visit` just before the tree loses each znode of the subtree.
+void undelete_history::replay(restored_tree& restored, zxid_t last,
+                              const std::function<void(const deleted_znode&)>& visit, const progress& told) const {
+  const auto& tree = restored.tree();
+  const inherited_log inherited(all_);
+  const auto apply = [&](const log_record& record) {
+    told(0, 0);
+    if (record.zxid > tree.zxid() && record.zxid <= last && inherited.contains(record.zxid)) {
+      for_each_deleted(tree, record, request_.path, visit);
+      restored.apply(record);
+    }
+    return record.zxid < last;
+  };
+  if (tree.zxid() < archived()) for_each_record(store_, all_, tree.zxid() + 1, apply);
+  if (tree.zxid() < last) read_node_log(apply);
+  if (tree.zxid() != last)
+    throw archive_gap(
+        std::format("the transactions after {} up to {} cannot be read any more", to_hex(tree.zxid()), to_hex(last)));
+}
+
+void undelete_history::replay_deletion(undelete_plan& plan, const deletion_visitor& visit, const progress& told) const {
+  const auto& found = plan.undone.value();
+  undone_znodes undone(request_.path, found.author, found.first.zxid);
+  const auto decide = [&](const deleted_znode& znode) { visit(plan.earlier->tree(), znode, undone.add(znode)); };
+  replay(*plan.earlier, found.last.zxid, decide, told);
+}
+
+/// One replay counts the znodes of all choices.
+void undelete_history::offer_beginnings(const deletion& found, const progress& told) const {
+  struct choice {
+    dated_zxid first;
+    undone_znodes undone;
+    std::unordered_set<std::size_t> path_hashes{};  ///< a name may have been deleted several times
+  };
+  std::vector<choice> choices;
+  choices.reserve(found.choices.size());
+  for (const auto& first : found.choices) choices.push_back({first, {request_.path, found.author, first.zxid}});
+  const auto count = [&](const deleted_znode& znode) {
+    for (auto& one : choices)
+      if (one.undone.add(znode)) one.path_hashes.insert(std::hash<std::string>{}(znode.path));
+  };
+  const auto earliest = found.choices.front().zxid;
+  replay(*state_before(earliest, told).earlier, found.last.zxid, count, told);
+  auto text = std::format(
+      "it is not clear where the deletion of {} began, because {}; nothing was changed. Choose:", request_.path,
+      earliest < found.first.zxid ? "an earlier deletion may have stopped halfway"
+                                  : "other sessions have created znodes in the subtree meanwhile");
+  for (const auto& one : choices | std::views::reverse)
+    text +=
+        std::format("\n--since={} restores {} {}, deleted from {} on", to_hex(one.first.zxid), one.path_hashes.size(),
+                    one.path_hashes.size() == 1 ? "znode" : "znodes", utc_text(one.first.time_ms));
+  throw unclear_beginning(text, earliest);
 }
 
 undelete_plan undelete_history::state_at(const moment& when, const progress& told) const {
@@ -283,13 +353,13 @@ void undelete_history::read_node_log(const std::function<bool(const log_record&)
 /// A gap could hide a later deletion, or the beginning of the one that was found. Only zxids show that a gap lies before a
 /// deletion, because a clock may have gone back.
 void undelete_history::require_no_gap_since(const deletion& found) const {
-  const auto earliest_ms = found.first_ms - deletion_search::longest_pause_ms;
+  const auto earliest_ms = found.first.time_ms - deletion_search::longest_pause_ms;
   const auto covered = coverage_of(all_);
   for (std::size_t i = 0; i < covered.ranges.size(); ++i) {
     const auto* gap = covered.gap_after(covered.ranges[i].last);
     if (gap == nullptr || gap->new_timeline) continue;
     const bool is_closed = gap->resumes != 0;
-    if (is_closed ? gap->resumes < found.first && covered.ranges[i + 1].first_ms < earliest_ms : live_end_ != 0)
+    if (is_closed ? gap->resumes < found.first.zxid && covered.ranges[i + 1].first_ms < earliest_ms : live_end_ != 0)
       continue;
     const auto what = gap->text() + "; a deletion of " + request_.path + " may lie in the gap";
     if (!request_.when.allow_gap) throw archive_gap(what);

@@ -1,9 +1,9 @@
 #pragma once
 /// `troupe undelete`: finds the earlier state in the repository, followed by the transaction log of a node on this machine.
 
-#include "persistence/backup/operations/deletion_search.hpp"
 #include "persistence/backup/operations/ensemble_restore.hpp"
 #include "persistence/backup/operations/undelete_errors.hpp"
+#include "persistence/backup/operations/undone_znodes.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
 #include "persistence/backup/ownership/shared_znodes.hpp"
@@ -23,7 +23,8 @@ class running_ensemble {
 
 struct undelete_request {
   std::string path;
-  moment when;                            ///< without a zxid and a time: just before the last deletion
+  moment when;                            ///< without a zxid and a time: the last deletion is undone
+  zxid_t since = 0;                       ///< where that deletion began; 0: the log has to show it
   std::filesystem::path data;             ///< of a running node; empty: only the repository is read
   std::filesystem::path configured_data;  ///< as for list_known_repository
   std::string servers;                    ///< names the ensemble in messages
@@ -39,7 +40,7 @@ struct undelete_request {
 struct undelete_plan {
   std::optional<deletion> undone;  ///< nothing if the request names a moment, or copies
   restore_point point;
-  std::unique_ptr<restored_tree> earlier;
+  std::unique_ptr<restored_tree> earlier;  ///< as of `point`, which for a deletion is just before its beginning
 };
 
 /// Throws archive_gap if missing transactions could change the result, unless the request allows gaps.
@@ -55,12 +56,21 @@ class undelete_history {
   /// Call catch_up first.
   undelete_plan plan(const progress& = no_progress);
 
+  using deletion_visitor = std::function<void(const tree::database& before, const deleted_znode&, bool returns)>;
+  /// For a plan that undoes a deletion. Visits each znode that was deleted meanwhile, with the tree just before that delete.
+  /// This applies the deletion to `earlier`, which so frees its memory while the visitor copies the znodes.
+  void replay_deletion(undelete_plan&, const deletion_visitor&, const progress& = no_progress) const;
+
  private:
   bool may_end_before_moment();
   undelete_plan state_in_repository(const progress& told) const;
   void wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble);
   deletion_search search_deletions(const progress& told) const;
   undelete_plan undo_last_deletion(const progress& told) const;
+  undelete_plan state_before(zxid_t first, const progress& told) const;
+  void replay(restored_tree&, zxid_t last, const std::function<void(const deleted_znode&)>&,
+              const progress& told) const;
+  [[noreturn]] void offer_beginnings(const deletion&, const progress& told) const;
   undelete_plan state_at(const moment& when, const progress& told) const;
   void require_not_ahead_of(zxid_t committed) const;
   void require_same_ensemble(const own_transaction& own) const;

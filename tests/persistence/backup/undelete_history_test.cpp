@@ -44,13 +44,13 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete needs a node's log for a deleti
   CHECK_THROWS_AS(plan(), archive_gap);
   request.data = data.path;
   const auto found = plan();
-  CHECK(found.undone.value().first == last());
+  CHECK(found.undone.value().first.zxid == last());
   CHECK(found.earlier->tree().zxid() == last() - 1);
 }
 
 TEST_CASE_FIXTURE(node_after_deletion, "undelete waits for the archive, and reports an owner that it cannot confirm") {
   env.while_sleeping = [&] { archive(); };
-  CHECK(plan().undone.value().first == last());
+  CHECK(plan().undone.value().first.zxid == last());
   CHECK(env.warnings.find("cannot confirm") != std::string::npos);
 }
 
@@ -63,7 +63,7 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a gap that may hide a l
   kept.take(data.path, last(), now_ms);
   CHECK_THROWS_AS(plan(), archive_gap);
   request.when.allow_gap = true;
-  CHECK(plan().undone.value().first == deleted);
+  CHECK(plan().undone.value().first.zxid == deleted);
   CHECK(env.warnings.find("may lie in the gap") != std::string::npos);
 }
 
@@ -79,7 +79,7 @@ TEST_CASE_FIXTURE(node_after_deletion,
   kept.forget_manifests();
   CHECK_THROWS_WITH(plan(), doctest::Contains("lacks transactions in between"));
   request.when.allow_gap = true;
-  CHECK(plan().undone.value().first == deleted);
+  CHECK(plan().undone.value().first.zxid == deleted);
 }
 
 TEST_CASE_FIXTURE(node_after_deletion, "undelete does without a corrupted log file that a base backup has replaced") {
@@ -88,7 +88,7 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete does without a corrupted log fi
   kept.take(data.path, last(), now_ms);
   cut_off(corrupted);
   kept.mark_corrupted(corrupted, true);
-  CHECK(plan().undone.value().first == last());
+  CHECK(plan().undone.value().first.zxid == last());
 }
 
 TEST_CASE_FIXTURE(node_after_deletion, "a copy does not end early because a corrupted log file was written again") {
@@ -126,7 +126,7 @@ TEST_CASE_FIXTURE(node_after_deletion, "undelete reads a later backup of a node 
     if (entry.path().filename() != "state")
       std::filesystem::copy(entry, other_node.path / entry.path().filename(), std::filesystem::copy_options::recursive);
   REQUIRE(kept.take(other_node.path, last(), now_ms).checkpoint < deleted);
-  CHECK(plan().undone.value().first == deleted);
+  CHECK(plan().undone.value().first.zxid == deleted);
 }
 
 TEST_CASE_FIXTURE(node_after_deletion, "undelete refuses a repository that is ahead of the ensemble") {

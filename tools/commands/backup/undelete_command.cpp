@@ -1,13 +1,15 @@
-/// `troupe undelete`: a subtree as it was just before its deletion, or before another transaction, into the running ensemble.
+/// `troupe undelete`: the znodes that a deletion has removed, or a subtree as it was before a transaction, into the running ensemble.
 
 #include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <format>
 #include <iostream>
 #include <memory>
 #include <optional>
+#include <ranges>
 
 #include "base/clock.hpp"
 #include "base/hex.hpp"
@@ -44,6 +46,7 @@ struct undelete_arguments {
   backup_place place;
   ensemble_options ensemble;
   std::string at;
+  std::string since;
   undelete_options options;
 };
 
@@ -86,27 +89,40 @@ void set_moment_before(const std::string& at, backup::moment& when) {
     when.time_ms = parse_time_argument(at, system_clock_ms()).first_ms - 1;
 }
 
-/// Other sessions may have gone on with their work while the deletion ran.
-void leave_out_deletes_of_others(const backup::deletion& found, subtrees::earlier_subtree& earlier) {
-  for (const auto& znode : found.deletes)
-    if (znode.zxid >= found.first && znode.session != found.session) earlier.leave_out(znode.path);
+void print_earlier_deletes(const backup::deletion& found) {
+  constexpr std::size_t max_lines = 10;
+  const auto unlisted = found.earlier.size() - std::min(found.earlier.size(), max_lines);
+  if (unlisted != 0) std::cout << "! `troupe log --path` lists more deletes that came before this deletion\n";
+  for (const auto& one : found.earlier | std::views::drop(unlisted))
+    std::cout << std::format(
+        "! {} is not restored: {} deleted it earlier{}; see --since={}\n", one.first_path, one.author.text(),
+        one.znodes == 1 ? "" : std::format(", as the first of {} znodes", one.znodes), to_hex(one.first.zxid));
 }
 
-void print_left_out(const backup::deletion& found, const subtrees::earlier_subtree& earlier) {
-  if (found.unlisted_deletes != 0)
-    std::cout << "! " << found.unlisted_deletes << " older deletes were not examined; `troupe log --path` lists them\n";
-  bool has_deletes_of_others = false;
-  for (const auto& znode : found.deletes) {
-    if (earlier.contains(znode.path)) continue;
-    const bool is_of_other = znode.zxid >= found.joint_first && znode.session != found.session;
-    has_deletes_of_others |= is_of_other;
-    std::cout << "! " << znode.path << " is not restored: "
-              << (is_of_other ? "another session, " + to_hex(znode.session) + ", deleted it at "
-                              : "it was ephemeral or absent at that moment; deleted at ")
-              << to_hex(znode.zxid) << "\n";
-  }
-  if (has_deletes_of_others)
-    std::cout << "--at=" << to_hex(found.joint_first) << " also restores what those other sessions have deleted.\n";
+subtrees::earlier_subtree collect_deleted_znodes(const backup::undelete_history& history, backup::undelete_plan& plan,
+                                                 const std::string& top) {
+  constexpr std::size_t max_left_out = 100'000;
+  const auto& found = plan.undone.value();
+  subtrees::earlier_subtree deleted(top, plan.point.zxid);
+  std::vector<backup::deleted_znode> of_others;  // They may have gone on with their work while the deletion ran.
+  const auto collect = [&](const tree::database& before, const backup::deleted_znode& znode, bool returns) {
+    if (returns)
+      deleted.add(before, znode.path);
+    else if (!znode.is_ephemeral && !znode.author.is_server() && of_others.size() < max_left_out)
+      of_others.push_back(znode);
+  };
+  while_reading("reading the deletion", [&](const auto& told) { history.replay_deletion(plan, collect, told); });
+  std::cout << std::format("{} was deleted by {} at {}", top, found.author.text(),
+                           moment_text(found.last.zxid, found.last.time_ms));
+  if (found.first != found.last) std::cout << ", beginning with " << moment_text(found.first.zxid, found.first.time_ms);
+  std::cout << "\nEach znode returns as it was just before its own deletion:\n";
+  print_earlier_deletes(found);
+  for (const auto& znode : of_others)
+    std::cout << std::format("! {} is not restored: another session deleted it at {} ({})\n", znode.path,
+                             to_hex(znode.zxid), znode.author.text());
+  if (!of_others.empty())
+    std::cout << "--at=" << to_hex(found.first.zxid) << " also restores what those other sessions have deleted.\n";
+  return deleted;
 }
 
 void examine_target(backup::undelete_history& history, const client_options& server) {
@@ -133,12 +149,8 @@ subtrees::earlier_subtree find_earlier_subtree(const backup_place& place, const 
                                    : ""));
     history.catch_up(ensemble);
   });
-  const auto plan = with_progress("reading the backup", [&](const auto& told) { return history.plan(told); });
-  if (const auto& found = plan.undone)
-    std::cout << path << " was deleted by session " << to_hex(found->session) << " at "
-              << moment_text(found->last, found->last_ms)
-              << (found->first == found->last ? "" : ", beginning with " + moment_text(found->first, found->first_ms))
-              << "\n";
+  auto plan = with_progress("reading the backup", [&](const auto& told) { return history.plan(told); });
+  if (plan.undone) return collect_deleted_znodes(history, plan, path);
   print_restore_shortfall(plan.point);
   const auto moment = moment_text(plan.point.zxid, plan.point.time_ms);
   subtrees::earlier_subtree earlier(plan.earlier->take_tree(), path);
@@ -146,9 +158,6 @@ subtrees::earlier_subtree find_earlier_subtree(const backup_place& place, const 
     throw usage_error(path + ": there is no such znode in the backup as of " + moment);
   if (request.copies) std::cout << "Transaction " << to_hex(plan.point.zxid) << " is included.\n";
   std::cout << path << " as of " << moment << ":\n";
-  if (!plan.undone) return earlier;
-  leave_out_deletes_of_others(*plan.undone, earlier);
-  print_left_out(*plan.undone, earlier);
   return earlier;
 }
 
@@ -249,6 +258,7 @@ int undelete_command(undelete_arguments& given, bool has_repository_option) {
         "undelete: --server=HOST:PORT is missing: the running ensemble (or --config-file, --zoo-cfg, --dir)");
   complete_or_name_alternative(given);
   set_moment_before(given.at, request.when);
+  if (!given.since.empty()) request.since = parse_zxid(given.since);
   return undelete(given.place, given.ensemble, given.options);
 }
 
@@ -279,6 +289,10 @@ run_command add_undelete(CLI::App& app) {
   add_place_options(*command, given->place, given->ensemble);
   add_catch_up_options(*command, *options);
   add_copy_options(*command, options->request);
+  command->add_option("--since", given->since, "the first transaction of the deletion, if the command cannot tell")
+      ->type_name("ZXID")
+      ->excludes("--at")
+      ->excludes("--copy");
   command->add_flag("--allow-gap", options->request.when.allow_gap,
                     "continues even if transactions are missing from the backups");
   command->add_flag("--delete", options->remove, "also deletes the znodes in the subtree that were created since");

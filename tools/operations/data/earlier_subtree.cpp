@@ -14,6 +14,14 @@ namespace {
 
 bool is_kept_by_server(const std::string& path) { return path == "/zookeeper" || path.starts_with("/zookeeper/"); }
 
+void copy_znode(znode_lines& to, const tree::database& from, const std::string& path) {
+  const auto* node = from.find(path);
+  if (node == nullptr || is_kept_by_server(path) || from.stat_of(*node).ephemeral_owner != 0) return;
+  auto line = line_of(from, path, *node);
+  line.sequence = from.creates_of(*node);
+  to.insert_or_assign(to.begin(), path, std::move(line));
+}
+
 }  // namespace
 
 znode_line line_of(const tree::database& db, const std::string& path, const tree::znode& node) {
@@ -24,13 +32,21 @@ znode_line line_of(const tree::database& db, const std::string& path, const tree
   return out;
 }
 
+earlier_subtree::earlier_subtree(std::string top, zxid_t zxid) : top_(std::move(top)), zxid_(zxid) {
+  // The subtree would seem to have been empty, and --delete would remove every quota.
+  if (is_kept_by_server(top_))
+    throw refusal(refusal_cause::kept_by_server, top_,
+                  ": znodes in /zookeeper are not restored; `troupe tree --path=" + top_ +
+                      " --at=ZXID` prints them, so that you can set quotas and limits again");
+}
+
 earlier_subtree::earlier_subtree(const tree::database& earlier, std::string top)
-    : top_(std::move(top)), zxid_(earlier.zxid()) {
+    : earlier_subtree(std::move(top), earlier.zxid()) {
   copy_from(earlier, [](const std::string&) {});
 }
 
 earlier_subtree::earlier_subtree(std::unique_ptr<tree::database> earlier, std::string top)
-    : top_(std::move(top)), zxid_(earlier->zxid()) {
+    : earlier_subtree(std::move(top), earlier->zxid()) {
   copy_from(*earlier, [&](const std::string& path) {
     if (path == "/" || is_kept_by_server(path)) return;
     constexpr unsigned message_words = 64;
@@ -47,32 +63,25 @@ earlier_subtree::earlier_subtree(std::unique_ptr<tree::database> earlier, std::s
 /// Children come before their parents, so that `on_copied` can delete each znode.
 void earlier_subtree::copy_from(const tree::database& earlier,
                                 const std::function<void(const std::string& path)>& on_copied) {
-  // The subtree would seem to have been empty, and --delete would remove every quota.
-  if (is_kept_by_server(top_))
-    throw refusal(refusal_cause::kept_by_server, top_,
-                  ": znodes in /zookeeper are not restored; `troupe tree --path=" + top_ +
-                      " --at=ZXID` prints them, so that you can set quotas and limits again");
-  const auto copy = [&](znode_lines& to, const std::string& path, const tree::znode& node) {
-    if (is_kept_by_server(path) || earlier.stat_of(node).ephemeral_owner != 0) return;
-    auto line = line_of(earlier, path, node);
-    line.sequence = earlier.creates_of(node);
-    to.emplace_hint(to.begin(), path, std::move(line));
-  };
   std::deque<std::string> paths;
   tree::walk(earlier, top_, [&](const std::string& path, const tree::znode&) { paths.push_back(path); });
   for (; !paths.empty(); paths.pop_back()) {
-    copy(znodes_, paths.back(), *earlier.find(paths.back()));
+    copy_znode(znodes_, earlier, paths.back());
     on_copied(paths.back());
   }
+  copy_ancestors(earlier);
+}
+
+void earlier_subtree::copy_ancestors(const tree::database& earlier) {
   for (auto above = top_; above != "/";) {
     above = std::string(tree::parent_of(above));
-    if (const auto* node = earlier.find(above)) copy(ancestors_, above, *node);
+    copy_znode(ancestors_, earlier, above);
   }
 }
 
-void earlier_subtree::leave_out(const std::string& path) {
-  const auto next = znodes_.upper_bound(path);
-  if (next == znodes_.end() || !next->first.starts_with(path + "/")) znodes_.erase(path);
+void earlier_subtree::add(const tree::database& from, const std::string& path) {
+  copy_znode(znodes_, from, path);
+  if (path == top_) copy_ancestors(from);
 }
 
 bool earlier_subtree::is_emptied_container() const {

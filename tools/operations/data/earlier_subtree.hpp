@@ -1,5 +1,5 @@
 #pragma once
-/// A subtree of a restored tree, which `troupe undelete` writes into a running ensemble.
+/// The znodes of a restored tree that `troupe undelete` writes into a running ensemble.
 
 #include "cluster/tree/database.hpp"
 #include "tools/operations/data/subtree_writer.hpp"
@@ -20,11 +20,13 @@ class earlier_subtree {
   earlier_subtree(const tree::database& earlier, std::string top);
   /// The same, but frees the tree as the copy grows.
   earlier_subtree(std::unique_ptr<tree::database> earlier, std::string top);
+  /// Empty, for znodes that were deleted after this transaction.
+  earlier_subtree(std::string top, zxid_t);
+
+  /// Copies one znode, which is not ephemeral. With `top`, it also copies the ancestors.
+  void add(const tree::database&, const std::string& path);
 
   bool empty() const { return znodes_.empty(); }
-  bool contains(const std::string& path) const { return znodes_.contains(path); }
-  /// Has no effect on a znode that is the parent of others in the subtree.
-  void leave_out(const std::string& path);
 
   /// The znodes move into the request. Throws a refusal if nothing would return, or nothing that lasts.
   write_request undelete_request(const undelete_choices&);
@@ -35,6 +37,7 @@ class earlier_subtree {
 
  private:
   void copy_from(const tree::database&, const std::function<void(const std::string& path)>& on_copied);
+  void copy_ancestors(const tree::database&);
   bool is_emptied_container() const;
 
   std::string top_;
