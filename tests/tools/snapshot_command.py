@@ -139,6 +139,18 @@ class SnapshotCommand(harness.CommandTest):
         server.up()
         self.assert_serves_snapshot(server.host(1), zxid, at_least)
 
+    def test_the_way_to_zookeeper_through_import_and_export_keeps_ttl_znodes(self):
+        self.start()
+        lines = self.write('{"path":"/ttl","data":"","ttl":3600000}\n', "lines")
+        self.assertEqual(harness.run("import", f"--server={self.ensemble.host(1)}", lines)[0], 0)
+        self.assertEqual(self.status(), 200)
+        file = self.dir / "snapshot"
+        file.write_bytes(self.body)
+        self.assertEqual(harness.run("import", f"--zookeeper={file}", f"--into={self.dir}/imported")[0], 0)
+        export = ("export", f"--data={self.dir}/imported", f"--zookeeper={self.dir}/exported")
+        self.assertIn("extendedTypesEnabled=true", harness.run(*export)[2])
+        self.assertEqual(harness.run(*export, "--extended-types-enabled")[0], 0)
+
     def test_import_takes_a_snapshot_that_was_streamed_under_writes_under_any_name(self):
         file, zxid, at_least = self.stream_under_writes()
         imported = Imported(file)
