@@ -279,18 +279,19 @@ finding failed_bootstrap(const ensemble_view& view, const electorate& voters, di
     found.remedies.push_back(
         {"With the key `backup`, read each node's server log, which says if the repository is the cause. If the "
          "repository cannot be read, create or mount it; the nodes then go on by themselves."});
-    if (view.backups() != nullptr)
-      found.remedies.push_back(
-          {"If this is a new ensemble whose backup repository was never created, create it. The nodes then start with "
-           "an empty tree, unless the repository has backups.",
-           node.for_node("backup init"),
-           {action::decide}});
     found.remedies.push_back({"If these nodes belong to an existing ensemble, start its other nodes."});
     found.remedies.push_back({"If some nodes have ZooKeeper's data, import it there; see docs/from-zookeeper.md."});
     found.remedies.push_back({"If all data is lost, restore a backup.",
                               node.for_node_with_input("restore --replace"),
                               {action::restore, {command_node(view)}},
                               true});
+    if (view.backups() != nullptr)
+      found.remedies.push_back(
+          {"Only for a new ensemble whose backup repository was never created: create it. The nodes then start with an "
+           "empty tree, unless the repository has backups.",
+           node.for_node("backup init"),
+           {action::decide},
+           true});
     found.remedies.push_back(
         {"Only if there is no data to restore: bootstrap a new ensemble with an empty tree. Mark "
          "every node as new, as this does for " +

@@ -92,7 +92,8 @@ class Restores(CarelessTest):
         e.start(*nodes)
         status = wait_for_status(self.file(1), lambda now: "auto-bootstrap is false" in str(now["findings"]), "no voter has data")
         remedies = next(one for one in status["findings"] if one["id"] == "no-quorum")["remedies"]
-        restore, bootstrap = [one for one in remedies if one["command"]]
+        restore, init, bootstrap = [one for one in remedies if one["command"]]
+        self.assertIn("backup init", init["command"])
         self.assertIn("troupe restore", restore["command"])
         self.assertTrue(bootstrap["loses_data"])
         e.tool(*shlex.split(restore["command"])[1:], "--yes")
