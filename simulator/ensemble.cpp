@@ -318,7 +318,7 @@ ensemble::ensemble(stage& s, world& w)
       slow_chance_(w.chance_of("slow-sync")),
       release_chance_(w.chance_of("upgrade")) {
   auto drift = w.chance_of("drift");
-  const auto machines = w.set.voters + w.set.observers + (w.set.operate ? w.set.spares : 0);
+  const auto machines = static_cast<node_id>(w.set.voters + w.set.observers + (w.set.operate ? w.set.spares : 0));
   for (node_id id = 1; id <= machines; ++id) {
     ids_.push_back(id);
     auto& n = *(nodes_[id] = std::make_unique<node>(id, world_));

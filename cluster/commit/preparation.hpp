@@ -137,7 +137,8 @@ class preparation {
     pending_.applied();
     growth_.applied();
     if (before_next_orphans_ != 0) --before_next_orphans_;
-    if (before_next_expiries_ != 0 && --before_next_expiries_ == 0) expiry_bytes_ = 0;
+    if (before_next_expiries_ == 1) expiry_bytes_ = 0;
+    if (before_next_expiries_ != 0) --before_next_expiries_;
     if (pending_.pending() == 0) limits_change_ = false;
   }
   /// A closeSession is applied.

@@ -347,7 +347,11 @@ void lmdb_log::visit(zxid_t after,
       require_no_hole(*env_, last, zxid, payload.value_or(""));
       f(zxid, payload);
       last = zxid;
-      if ((since_drop += c.value().size()) > drop_resident_every) env_->drop_resident(), since_drop = 0;
+      since_drop += c.value().size();
+      if (since_drop > drop_resident_every) {
+        env_->drop_resident();
+        since_drop = 0;
+      }
     }
     if (last < now_.state.last) rotten(*env_, now_.state.last, "is missing");
   }

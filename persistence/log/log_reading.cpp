@@ -32,7 +32,8 @@ log_records copied_together(const mapped_records& found) {
 }  // namespace
 
 void note_touched(table_store& env, std::atomic<std::size_t>& touched, std::size_t bytes) {
-  if ((touched += bytes) <= drop_resident_every) return;
+  touched += bytes;
+  if (touched <= drop_resident_every) return;
   touched = 0;
   env.drop_resident();
 }

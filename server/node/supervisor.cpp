@@ -119,7 +119,8 @@ caf::behavior supervisor::make_behavior() {
         send_clients_away();
       },
       [this](boxed<gateway::clients_left>&) {
-        if (gateways_with_clients_ != 0 && --gateways_with_clients_ == 0) stop_custom_actors();
+        if (gateways_with_clients_ == 0) return;
+        if (--gateways_with_clients_ == 0) stop_custom_actors();
       },
       [this](boxed<msg::actors_stopped>&) { leave_after_change(); },
       [this](boxed<status::ensemble_status>& now) { on_status(*now); }, [this](boxed<msg::handed_over>&) { stop(0); },
