@@ -55,7 +55,8 @@ class FromArchive(InPlaceTest):
             self.sh(node, *re.findall(r"(?m)^(?:troupe:)? +(.*daemon-reload.*)$", refusal))
             log_option = re.search(r"--log-dir=/mnt/disk/[\w-]+", self.sh(node, check))[0]
         check, migrate = (line.replace("migrate in", f"migrate in {log_option}") for line in (check, migrate))
-        self.assertIn("would have no quorum", self.sh(1, f"troupe certs --dir=other --server-auth zk1 && {migrate} --set=peer-tls-ca=/root/other/ca.pem", succeeds=False))
+        self.sh(1, "troupe certs --dir=other --server-auth zk1")
+        self.assertIn("would have no quorum", self.sh(1, f"{migrate} --set=peer-tls-ca=/root/other/ca.pem", succeeds=False))
         self.sh(1, migrate)
         # Only the migrated node can tell that it lacks this secret.
         refusal = self.sh(2, f"seq 32 | tr -d '\\n' > secret && {migrate} --set=peer-secret=/root/secret", succeeds=False)
