@@ -20,9 +20,9 @@ std::filesystem::path file_in_memory(const std::string& text) {
 }
 
 std::string jaas_text() {
-  std::string text = "Server {\n";
+  std::string text = "Server {\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n";
   for (const auto& user : sasl_users) text += std::string("  user_") + user.name + "=\"" + user.password + "\"\n";
-  return text + "};\n";
+  return text + "  ;\n};\n";
 }
 
 }  // namespace
