@@ -51,7 +51,7 @@ class SmallVolumes(unittest.TestCase):
     def start_with_backups(self, size, **more):
         self.repository = pathlib.Path(tempfile.mkdtemp(prefix="disk-budget-")) / "repository"
         self.addCleanup(shutil.rmtree, self.repository.parent, ignore_errors=True)
-        self.repository.mkdir()
+        harness.new_repository(self.repository)
         self.start(size, {"backup": '{to = "%s"}' % self.repository}, **more)
 
     def client(self, node):
