@@ -13,7 +13,7 @@ from kazoo.security import make_acl
 PAGES = {"overview": "Last zxid", "tree/": "Modified", "clients": "znodes below", "backups": "Restorable", "events": "newest first"}
 
 
-class Pages(console.ConsoleTest):
+class WithBackups(console.ConsoleTest):
     @classmethod
     def setUpClass(cls):
         directory = tempfile.TemporaryDirectory(prefix="backups-")
@@ -23,6 +23,44 @@ class Pages(console.ConsoleTest):
                         "snapshot-distance": 20, "actors": '[{name = "audit", type = "troupe.change-feed", file = "audit.jsonl"}]'}
         super().setUpClass()
 
+    def wait_for_archive(self, client, path):
+        """Returns when the recovery point includes the last change of the znode."""
+        self.go("backups")
+        self.page.wait_for("""const point = /0x[0-9a-f]+/.exec(document.querySelector(".tiles")?.innerText)?.[0];
+                              return point && BigInt(point) >= %dn""" % client.exists(path).mzxid, "the change is archived")
+
+
+class LostFile(WithBackups):
+    """It has its own ensemble, because `undelete` refuses to search across the gap that it leaves."""
+
+    def test_the_timeline_shows_a_lost_file_as_a_gap_and_a_failed_restore_test(self):
+        client = self.client(self.node)
+        home = self.place(client)
+        self.wait_for_archive(client, home)
+        self.see("Passed", "#tests")
+        earlier = set(self.repository.glob("*.log"))
+        client.set(home, b"lost")
+        self.wait_for_archive(client, home)
+        lost = set(self.repository.glob("*.log")) - earlier
+        # The next base backup starts at the checkpoint, which has to lie after the lost transactions.
+        for _ in range(60):
+            client.set(home, b"kept")
+        self.wait_for_archive(client, home)
+        for file in lost:
+            file.unlink()
+        self.see("Failed", "#tests")
+        harness.wait_until(lambda: [row[0] for row in self.rows("#ranges")] == ["Restorable", "Gap", "Restorable"], "a base backup closes the gap")
+        self.assertEqual(len(self.rows("#bases")), 2)
+        self.assertTrue(self.page.run("return ['.restorable', '.gap', '.base', '.passed', '.failed'].every((c) => document.querySelector('.timeline ' + c))"))
+        self.page.run("""const range = document.querySelector(".timeline .restorable");
+                         const { left, width } = range.getBoundingClientRect();
+                         range.dispatchEvent(new MouseEvent("click", { bubbles: true, clientX: left + 0.9 * width }))""")
+        self.see("--to-", "#restore")
+        line = self.page.run("return document.querySelector('#restore code').textContent")
+        self.ensemble.tool(*shlex.split(line.replace("NEW-DATA-DIR", self.ensemble.directory + "/restored"))[1:])
+
+
+class Pages(WithBackups):
     def plotted_nodes(self, metric):
         """The labels of the lines that have a value."""
         return self.page.run("""const chart = Chart.getChart(document.querySelector(`[data-metric=${arguments[0]}]`));
@@ -30,12 +68,6 @@ class Pages(console.ConsoleTest):
 
     def see_mark(self, text):
         self.page.wait_for("return document.querySelector('#marks')?.textContent.includes(%r)" % text, "the plots have the mark " + text)
-
-    def wait_for_archive(self, client, path):
-        """Returns when the recovery point includes the last change of the znode."""
-        self.go("backups")
-        self.page.wait_for("""const point = /0x[0-9a-f]+/.exec(document.querySelector(".tiles")?.innerText)?.[0];
-                              return point && BigInt(point) >= %dn""" % client.exists(path).mzxid, "the change is archived")
 
     def shown_command(self, where):
         return shlex.split(self.page.wait_for("return document.querySelector('%s .command code')?.textContent" % where, "a command is shown"))
@@ -218,32 +250,6 @@ class Pages(console.ConsoleTest):
         self.assertEqual([row[:2] for row in self.rows("#subtrees")], [["/big/many", "31"], ["/big/few", "1"]])
         self.page.click("0x%x" % slow.client_id[0], "#throttled")
         self.see("Throttled")
-
-    def test_the_timeline_shows_a_lost_file_as_a_gap_and_a_failed_restore_test(self):
-        client = self.client(self.node)
-        home = self.place(client)
-        self.wait_for_archive(client, home)
-        self.see("Passed", "#tests")
-        earlier = set(self.repository.glob("*.log"))
-        client.set(home, b"lost")
-        self.wait_for_archive(client, home)
-        lost = set(self.repository.glob("*.log")) - earlier
-        # The next base backup starts at the checkpoint, which has to lie after the lost transactions.
-        for _ in range(60):
-            client.set(home, b"kept")
-        self.wait_for_archive(client, home)
-        for file in lost:
-            file.unlink()
-        self.see("Failed", "#tests")
-        harness.wait_until(lambda: [row[0] for row in self.rows("#ranges")] == ["Restorable", "Gap", "Restorable"], "a base backup closes the gap")
-        self.assertEqual(len(self.rows("#bases")), 2)
-        self.assertTrue(self.page.run("return ['.restorable', '.gap', '.base', '.passed', '.failed'].every((c) => document.querySelector('.timeline ' + c))"))
-        self.page.run("""const range = document.querySelector(".timeline .restorable");
-                         const { left, width } = range.getBoundingClientRect();
-                         range.dispatchEvent(new MouseEvent("click", { bubbles: true, clientX: left + 0.9 * width }))""")
-        self.see("--to-", "#restore")
-        line = self.page.run("return document.querySelector('#restore code').textContent")
-        self.ensemble.tool(*shlex.split(line.replace("NEW-DATA-DIR", self.ensemble.directory + "/restored"))[1:])
 
     def test_the_command_that_is_shown_for_a_deleted_znode_brings_it_back(self):
         client = self.client(self.node)
