@@ -114,8 +114,9 @@ class Templates(harness.CommandTest):
 
     def test_text_in_values_stays_text(self):
         odd = '/a "b" {{ c }} $(POD_NAME); #: d'
-        objects = render({"backup": {"to": odd}, "restore": {"from": odd}})
-        self.assertIn(json.dumps(odd), self.effective(objects))
+        plain = odd.replace("$", "")  # A node refuses a path with a variable.
+        objects = render({"backup": {"to": plain}, "restore": {"from": odd}})
+        self.assertIn(json.dumps(plain), self.effective(objects))
         self.assertIn("--set=backup={to = %s}" % json.dumps(odd.replace("$", "$$")), pod_of(objects)["spec"]["initContainers"][0]["args"])
 
     def test_labels_and_annotations_become_strings(self):
