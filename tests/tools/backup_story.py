@@ -16,6 +16,8 @@ class BackupStory(harness.CommandTest):
     def setUp(self):
         super().setUp()
         self.s3 = s3_server.start(self)
+        code, _, errors = harness.run("backup", "init", *self.s3.options("story"))
+        self.assertEqual(code, 0, errors)
         self.ensemble = harness.Ensemble(3, {"ballast": "false"})
         self.addCleanup(self.ensemble.close)
         self.ensemble.down()
