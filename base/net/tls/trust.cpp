@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <mutex>
+#include <ranges>
 #include <set>
 
 #include "base/net/tls/tickets.hpp"
@@ -85,6 +86,13 @@ int accept_server_certificate(int is_ok, X509_STORE_CTX* check) {
   return 1;
 }
 
+/// Returns its fingerprint. If the other end's own certificate is trusted, OpenSSL leaves the untrusted CAs above it in the chain.
+std::string trust_anchor_of(const std::vector<certificate_ptr>& chain, const trust& known) {
+  for (const auto& one : std::views::reverse(chain))
+    if (auto fingerprint = fingerprint_of(*one); known.chains_of_cas.contains(fingerprint)) return fingerprint;
+  return fingerprint_of(*chain.back());
+}
+
 /// Replaces OpenSSL's call of X509_verify_cert. OpenSSL's own check of revocation would reject every certificate of a CA whose list is
 /// missing or outdated, and reads only one list of each CA.
 int verify_other_end(X509_STORE_CTX* check, void* attached) {
@@ -95,7 +103,7 @@ int verify_other_end(X509_STORE_CTX* check, void* attached) {
   bool is_valid = X509_verify_cert(check) == 1;
   if (is_valid) {
     const auto chain = certificates_in(X509_STORE_CTX_get0_chain(check));
-    const auto trusted_ca = fingerprint_of(*chain.back());
+    const auto trusted_ca = trust_anchor_of(chain, known);
     is_valid = admit_chain(*ssl, chain, trusted_ca);
     if (is_valid) {
       used_authorities::of_process().add(trusted_ca);
