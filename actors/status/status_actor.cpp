@@ -104,9 +104,16 @@ void status_actor::pass_on_files(const status::ensemble_view& view) const {
   if (!files.empty()) to_.commit.send(msg::members_files{view.members.version, std::move(files)});
 }
 
-/// Every node keeps its list current, so that it has the list as soon as it leads.
+/// Every node keeps its list current, so that it has the list as soon as it leads. The list names this node too if the leader would
+/// refuse it. That does not depend on the members, because a newcomer learns them only just before it would serve.
 void status_actor::pass_on_newcomers(const status::ensemble_view& view) {
-  auto refused = status::refused_newcomers(view, settings_.self);
+  const auto self = settings_.self;
+  auto refused = status::refused_newcomers(view, self);
+  auto own_shortfall = status::shortfall_text(view, self, view.leader());
+  // The loss of the leader must not open the node.
+  if (view.report_of(view.leader()) == nullptr && refused_newcomers_.contains(self))
+    own_shortfall = refused_newcomers_.at(self);
+  if (!own_shortfall.empty()) refused[self] = std::move(own_shortfall);
   if (refused == refused_newcomers_) return;
   refused_newcomers_ = refused;
   to_.commit.send(msg::refused_newcomers{std::move(refused)});

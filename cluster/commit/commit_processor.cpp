@@ -67,6 +67,12 @@ struct commit_processor::impl {
     preparer.reserve_keeper_paths(config.clickhouse_keeper);
   }
 
+  /// A node follows the leader before it is a member, so its clients could use the ensemble without the demanded login.
+  bool is_refused_newcomer() const {
+    const auto& ensemble = preparer.ensemble;
+    return ensemble.refused_newcomers.contains(config.self) && ensemble.members.find(config.self) == nullptr;
+  }
+
   settings config;
   const std::shared_ptr<const extension::request_types> types;
   node_clock clock;
@@ -163,7 +169,7 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
                [&](auto& next) { return likely_path(batch.view(next), header_bytes); });
     switch (item.what) {
       case request_batch::kind::opened:
-        if (parts.roles.admits(item.conn) && !parts.withdrawals.state().is_missed)
+        if (parts.roles.admits(item.conn) && !parts.withdrawals.state().is_missed && !parts.is_refused_newcomer())
           parts.connections.open(item.conn, batch.view(item), parts.clock.uptime_ms(), fx);
         else
           push_plain(fx.stream, stream_item::kind::close, item.conn);
@@ -294,6 +300,7 @@ void commit_processor::on_tick(std::int64_t now_ms, effects& fx) {
   parts.refused.on_tick(fx);
   parts.proposals.on_tick();
   parts.withdrawals.submit_if_due(fx);
+  if (parts.is_refused_newcomer()) parts.connections.close_all(fx);
   parts.emptied_by.on_tick(parts.clock.uptime_ms(), parts.state.zxid());
   if (parts.service.leads()) {
     parts.preparer.sweep(now_ms, parts.config.container_check_interval_ms, parts.config.unused_container_timeout_ms,

@@ -21,17 +21,6 @@ const access_report* access_of(const ensemble_view& view, node_id id) {
   return report != nullptr && report->access ? &*report->access : nullptr;
 }
 
-/// Empty unless both nodes report their demands, and `id` demands less.
-std::string shortfall_text(const ensemble_view& view, node_id id, node_id strict) {
-  const auto* own = access_of(view, id);
-  const auto* other = access_of(view, strict);
-  if (own == nullptr || other == nullptr) return {};
-  const auto dropped = doors::dropped_demands(other->demands, own->demands);
-  if (dropped.empty()) return {};
-  return std::format("{} demands {} of its clients, but {} does not", node_text(strict), joined(dropped, " and "),
-                     node_text(id));
-}
-
 std::optional<finding> lower_demands(const ensemble_view& view, node_id id, const access_report& own) {
   if (const auto pending = doors::dropped_demands(own.demands_of_file, own.demands); !pending.empty()) {
     finding found{"demands-less", severity::warning, id,
@@ -46,6 +35,8 @@ std::optional<finding> lower_demands(const ensemble_view& view, node_id id, cons
     if (text.empty()) continue;
     const node_commands node(view, id);
     finding found{"demands-less", severity::warning, id, text};
+    if (view.members.find(id) == nullptr && !shortfall_text(view, id, view.leader()).empty())
+      found.summary += ". It is not a member, so it serves no clients";
     found.remedies.push_back(
         {std::format("In {} of {}, set the same {} as on {}, and restart the node.{}", node.config_file(),
                      node_text(id), keys_of_demands, node_text(member.id), node.edit_note()),
@@ -67,6 +58,16 @@ finding missed_withdrawal(const ensemble_view& view, node_id id) {
 }
 
 }  // namespace
+
+std::string shortfall_text(const ensemble_view& view, node_id id, node_id strict) {
+  const auto* own = access_of(view, id);
+  const auto* other = access_of(view, strict);
+  if (own == nullptr || other == nullptr) return {};
+  const auto dropped = doors::dropped_demands(other->demands, own->demands);
+  if (dropped.empty()) return {};
+  return std::format("{} demands {} of its clients, but {} does not", node_text(strict), joined(dropped, " and "),
+                     node_text(id));
+}
 
 std::map<node_id, std::string> refused_newcomers(const ensemble_view& view, node_id leader) {
   std::map<node_id, std::string> refused;

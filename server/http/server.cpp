@@ -20,6 +20,7 @@
 #include "base/printable.hpp"
 #include "base/text.hpp"
 #include "cluster/flow/memory_pool.hpp"
+#include "cluster/status/access_rules.hpp"
 #include "cluster/status/member_rules.hpp"
 #include "server/http/browser_guard.hpp"
 #include "server/http/command_login.hpp"
@@ -245,9 +246,12 @@ struct server::impl {
   response readiness(bool verbose) const {
     const auto now = of_node.stats->status.get();
     const bool lacks_vote = has_leader() && now && status::awaits_vote(now->view, config.id);
-    const bool ready = has_leader() && !lacks_vote && !of_node.stats->has_returned && !misses_withdrawal();
+    const bool is_refused = now && status::refused_newcomers(now->view, now->view.leader()).contains(config.id);
+    const bool ready =
+        has_leader() && !lacks_vote && !is_refused && !of_node.stats->has_returned && !misses_withdrawal();
     std::string text = ready ? "ok\n" : "this node has no leader, so it does not serve clients\n";
     if (lacks_vote) text = "the configuration file makes this node a voter, but it has no vote yet\n";
+    if (is_refused) text = "this node serves no clients, because it is not a member and demands less than the leader\n";
     if (of_node.stats->has_returned) text = "the clients have returned to ZooKeeper\n";
     if (misses_withdrawal()) text = std::string(missed_withdrawal_text) + "\n";
     if (now && (verbose || !ready)) {

@@ -144,11 +144,22 @@ class Demands(harness.CommandTest):
             self.assertIn("node 1 demands a login by sasl of its clients, but node 2 does not", errors)
         wait_for_finding(place, "demands-less", "but node 2 does not", node=2)
 
+        ls_at_2 = "--server=" + ensemble.host(2), "-timeout", "2000", "ls /"
+        harness.wait_until(lambda: "closed the connection" in harness.run("cli", *ls_at_2)[2], "node 2 refuses clients")
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            urllib.request.urlopen(f"http://127.0.0.1:{ensemble.setting(2, 'http-port')}/readyz", timeout=30)
+        with refusal.exception as answer:
+            self.assertIn(b"is not a member and demands less", answer.read())
+        ensemble.list_in_file(1, {node: ensemble.peer_port(node) for node in (1, 2)})
+        errors = harness.run("member", "sync", place)[2]
+        self.assertIn("node 1 demands a login by sasl of its clients, but node 2 does not", errors)
+
         ensemble.kill(2)
         ensemble.configure(2, strict)
         ensemble.restart(2)
         harness.wait_until(lambda: ensemble.mode(2), "node 2 has copied the data")
         self.has_no_finding(place)
+        harness.wait_until(lambda: harness.run("cli", "--sasl=ann:her password", *ls_at_2)[0] == 0, "node 2 serves")
         ensemble.tool("member", "add", "2", ensemble.peer_address(2), place)
 
     def test_a_node_that_demands_less_than_its_file_or_another_member_is_a_finding(self):
@@ -159,6 +170,8 @@ class Demands(harness.CommandTest):
         ensemble.configure(2, {"skip-acl": "true"})
         ensemble.restart(2)
         wait_for_finding(place, "demands-less", "node 1 demands the permissions of the ACLs", node=2)
+        ls_at_2 = "cli", "--server=" + ensemble.host(2), *ensemble.login(), "ls /"
+        harness.wait_until(lambda: harness.run(*ls_at_2)[0] == 0, "a member serves during a rolling change")
 
         ensemble.configure(2, {"skip-acl": None})
         ensemble.server_log(2).flushed()

@@ -337,7 +337,10 @@ std::optional<std::string> try_sync(const member_options& o, const client_option
     const auto error =
         call(to, zkclient::requests::reconfig("", "", members::to_lines(plan.members), now.version)).error;
     if (error == zk::err::no_auth || error == commit::reconfig_disabled) return leave_to_nodes(why_refused(error));
-    if (error == zk::err::bad_arguments) throw usage_error("nothing was changed: " + why_refused(error));
+    if (error == zk::err::bad_arguments) {
+      const auto too_open = refusal_of_newcomers(o.where, plan.members);
+      throw usage_error("nothing was changed: " + (too_open.empty() ? why_refused(error) : too_open));
+    }
     if (error == zk::err::new_config_no_quorum && !plan.added.empty())
       return status::nodes_text(plan.added) +
              " must be in sync, and so must a quorum of the new voters: start the nodes that the leader's server log "
