@@ -10,6 +10,7 @@
 
 #include "base/net/io/tls_names.hpp"
 #include "base/net/io/tls_stream.hpp"
+#include "base/net/tls/key_choice.hpp"
 #include "base/text.hpp"
 #include "base/unique_fd.hpp"
 #include "server/check/own_ports.hpp"
@@ -75,6 +76,13 @@ std::vector<std::string> predicted_refusals(const node_config& config) {
   if (const auto mismatch = peer_certificate_mismatch(config); !mismatch.empty())
     warnings.push_back("the other nodes may refuse this one: " + mismatch + " (peer-tls-verify-names)");
   return warnings;
+}
+
+std::string predicted_refusal_by_clients(const node_config& config) {
+  if (!config.has_tls_for_clients()) return {};
+  if (tls::has_server_certificate(*tls::load(config.tls, tls::other_end::client).context)) return {};
+  return "clients will refuse 'tls-certificate', because it is not for a server: issue it with the key usage "
+         "serverAuth, as `troupe certs --server-auth` does";
 }
 
 }  // namespace troupe::actors

@@ -134,6 +134,8 @@ check_result check_restart(const std::function<configuration_result()>& load, co
     check_own_machine(file, options, held, is_running, result);
     if (!result.errors.empty()) return result;
     result.certificate_warnings = predicted_refusals(planned.config);
+    if (auto why = predicted_refusal_by_clients(file); !why.empty())
+      result.certificate_warnings.push_back(std::move(why));
     const auto& peer_address = planned.config.peer_address;
     const bool changes_peer_port = is_running && peer_address && !held.contains(peer_address->port);
     ask_peers(std::move(planned), options, changes_peer_port, result);

@@ -147,6 +147,15 @@ class Renewal(CertificateTest):
         self.wait_for_line("new certificates are in use")
         self.assertEqual(self.served_by(), "rsa")
 
+    def test_a_certificate_for_clients_does_not_replace_that_of_a_server(self):
+        self.make("client", "issuing", (*LEAF, "-addext", "extendedKeyUsage=clientAuth"))
+        self.start(self.with_tls("node.pem"))
+        self.join("node.pem", "client.pem")
+        self.wait_for_line("node.pem: the certificate is not for a server")
+        self.assertEqual(self.served_by(), "node")
+        errors = harness.run("node", "--check", f"--config-file={self.dir}/node.conf")[2]
+        self.assertIn("clients will refuse 'tls-certificate'", errors)
+
     def test_a_client_refuses_a_key_of_another_type(self):
         self.make("rsa", "issuing", key=("rsa:2048",))
         self.join("mixed.pem", "app.crt", "rsa.key")

@@ -58,4 +58,9 @@ const own_identity& presented_identity(const SSL_CTX& context, role as) {
   return best_identity(*static_cast<const identity_list*>(SSL_CTX_get_ex_data(&context, index_of_identities())), as);
 }
 
+bool has_server_certificate(const SSL_CTX& context) {
+  return X509_check_purpose(presented_identity(context, role::server).chain.front().get(), X509_PURPOSE_SSL_SERVER,
+                            0) == 1;
+}
+
 }  // namespace troupe::tls

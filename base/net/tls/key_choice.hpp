@@ -18,5 +18,7 @@ const own_identity& best_identity(const std::vector<own_identity>& not_empty, ro
 void choose_at_each_handshake(SSL_CTX&, std::vector<own_identity> not_empty);
 /// Of a context that was passed to choose_at_each_handshake.
 const own_identity& presented_identity(const SSL_CTX&, role);
+/// Whether the key usage of the certificate that such a context presents to clients allows a server.
+bool has_server_certificate(const SSL_CTX&);
 
 }  // namespace troupe::tls

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <stdexcept>
 #include <utility>
 
 #include "base/net/tls/key_choice.hpp"
@@ -73,6 +74,11 @@ std::vector<expiry> live_certificates::expiries() const {
 }
 
 void live_certificates::use(loaded fresh, const settings& files) {
+  // Every client would refuse the node at once. Peers keep their connections, and the restart check reports their refusal.
+  if (who_ != other_end::node && !has_server_certificate(*fresh.context) && has_server_certificate(*context()))
+    throw std::runtime_error(files.certificate.string() +
+                             ": the certificate is not for a server; issue it with the key usage serverAuth, as "
+                             "`troupe certs --server-auth` does");
   if (auto why = why_not_valid_yet(*fresh.context, files); !why.empty() && is_usable_now(*context())) {
     if (why != error_) spdlog::warn(fmt::format("{}: the former certificates stay in use: {}", whose_, why));
     error_ = std::move(why);
