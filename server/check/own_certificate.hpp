@@ -1,6 +1,6 @@
 #pragma once
-/// Predicts from a node's own files whether its peers or clients will refuse its certificate. The peers may have other files, so their answers
-/// count more. The key stores must be usable.
+/// Predicts from a node's own files whether its peers or clients will refuse its certificate. The peers may have other files, so their
+/// answers count more. The key stores must be usable.
 
 #include <string>
 #include <vector>
