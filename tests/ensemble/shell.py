@@ -129,7 +129,8 @@ class Shell(harness.EnsembleTest):
                     ["setAcl", "-R", b, acl], ["create", "-p", a + "/x/y", "x", acl], ["cp", "-r", b, a + "/copy"], ["setquota", "-n", "5", b]]
         draw = random.Random(158)
         lines = [f"setAcl {a} {acl},sasl:ann", f"setAcl {a} world:anyone:READ", f"create -e=false {a}/x", f"set -v 7 -v 0 {a} x",
-                 f'rm -rf "{a}"{b}', f"get {a} {b}", f"get -b -x {a}", "printwatches of", "addauth digest ann:her password"]
+                 f'rm -rf "{a}"{b}', f"get {a} {b}", f"get -b -x {a}", "printwatches of", "addauth digest ann:her password",
+                 "addauth digest", 'addauth digest ""']
         for words in commands * 10:
             slipped = list(words)
             if words[0] == "rm" or draw.random() < 0.5:

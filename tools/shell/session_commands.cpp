@@ -15,7 +15,11 @@ void connect(shell& in, const arguments& given) {
 void close(shell& in, const arguments&) { in.current_session().close(); }
 
 void add_auth(shell& in, const arguments& given) {
-  in.current_session().add_identity({given[0], given.count() > 1 ? given[1] : ""});
+  const std::string credentials = given.count() > 1 ? given[1] : "";
+  // Any client can take the empty identity, so an ACL of the scheme auth would then protect nothing.
+  if (given[0] == "digest" && credentials.empty())
+    throw command_error("addauth digest needs USER:PASSWORD", "A variable may be empty");
+  in.current_session().add_identity({given[0], credentials});
   in.report({{"added", given[0]}});
 }
 
