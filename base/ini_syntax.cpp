@@ -34,6 +34,14 @@ bool is_unquoted_value(const std::string& word) {
   return std::from_chars(number.data(), end, ignored).ptr == end;
 }
 
+/// Such as 'debug'. CAF takes no other text in single quotes.
+bool is_ini_atom(const std::string& word) {
+  constexpr std::size_t longest_atom = 10;
+  if (word.size() < 2 || word.size() > longest_atom + 2 || word.front() != '\'' || word.back() != '\'') return false;
+  return std::all_of(word.begin() + 1, word.end() - 1,
+                     [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == ' '; });
+}
+
 /// Such as "1min30s", "1.5h" and "5 seconds".
 bool resembles_duration(const std::string& word) {
   const auto unit = word.find_first_not_of("0123456789. ");
@@ -46,6 +54,7 @@ bool resembles_duration(const std::string& word) {
 
 std::string advice_for_unquoted(const std::string& word) {
   if (word.empty()) return "the value is missing";
+  if (word.ends_with(',')) return "remove the comma at the end of the line";
   for (const auto* answer : {"yes", "no", "on", "off"})
     if (lower_case(word) == answer) return "write true or false for a switch, and text in double quotes";
   if (consists_of(word, "0123456789,_' ")) return separator_advice;
@@ -142,11 +151,9 @@ class ini_checker {
       return;
     }
     const auto word = peek_unquoted(ends);
-    constexpr std::size_t longest_atom = 10;
-    const bool is_atom =
-        word.starts_with('\'') && word.find('\'', 1) == word.size() - 1 && word.size() <= longest_atom + 2;
     const bool is_uri = word.starts_with('<') && word.ends_with('>');
-    if (!is_atom && !is_uri && !is_unquoted_value(word)) fail(std::format("'{}': {}", key, advice_for_unquoted(word)));
+    if (!is_ini_atom(word) && !is_uri && !is_unquoted_value(word))
+      fail(std::format("'{}': {}", key, advice_for_unquoted(word)));
     take_first(word.size());
   }
 

@@ -216,6 +216,8 @@ TEST_CASE("a syntax error is told with its line and its cause") {
   const std::pair<const char*, const char*> slips[] = {
       {"min-free-space = 50GiB", "need double quotes"},
       {"pid-file = /run/x", "need double quotes"},
+      {"client-address = '0.0.0.0'", "need double quotes"},
+      {"tick = 1s,", "remove the comma"},
       {"tick = 1min30s", "one whole number with one of the units"},
       {"tick = 5 seconds", "one whole number with one of the units"},
       {"max-connections = 20,000", "without commas"},
