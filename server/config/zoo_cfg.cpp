@@ -227,6 +227,20 @@ void refuse_empty_values(translation& to) {
       to.refuse(*given, "the value is missing: add it, or remove the line");
 }
 
+/// ZooKeeper's guide names most restrictions both with and without the prefix, so people confuse the two forms.
+void refuse_misprefixed_restrictions(translation& to) {
+  for (const auto& given : to.misprefixed) {
+    java_property meant;
+    meant.key = given.key;
+    meant.value = given.value;
+    if (const auto* lost = lost_restriction(to, meant))
+      to.unsafe_settings.push_back(
+          fmt::format("{0} is meant to restrict access, but has no effect in this form: write {1} in zoo.cfg or "
+                      "-Dzookeeper.{1} as a flag, or remove it",
+                      given.place, lost->key));
+  }
+}
+
 void translate_all(translation& to) {
   refuse_empty_values(to);
   read_dynamic_file(to);
@@ -238,6 +252,7 @@ void translate_all(translation& to) {
   translate_four_letter_words(to);
   translate_ports(to, self);
   translate_access(to, self);
+  refuse_misprefixed_restrictions(to);
   to.judge_remaining_keys();
   report_unread_flags(to);
 }

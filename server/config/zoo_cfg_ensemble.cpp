@@ -43,10 +43,11 @@ std::filesystem::path locate_data(const translation& to, const std::string& path
 void guard_missing_directory(translation& to, const property& given, const std::filesystem::path& data) {
   if (is_present(data / "troupe") || is_present(data / "version-2")) return;
   const auto& name = given.value;
+  const bool has_comment = name.contains(" #") || name.contains("\t#") || name.contains(" ;") || name.contains(" //");
   // ZooKeeper reads the bytes of UTF-8 as ISO 8859-1.
   if (const auto other = locate_data(to, latin1_to_utf8(name)); other != data && is_present(other))
     to.refuse(given, std::format("ZooKeeper reads this name as {}, which exists: rename that folder", other.string()));
-  else if (name.find_first_of("~\"'") == 0 || name.contains("${") || name.contains(" #") || name.contains("\t#"))
+  else if (name.find_first_of("~\"'") == 0 || name.contains("${") || has_comment)
     to.refuse(
         given,
         "write the path out, because ~, variables and quotes are not expanded. A comment needs a line of its own");
@@ -189,11 +190,14 @@ std::optional<std::int64_t> read_myid(translation& to, const std::filesystem::pa
   std::istringstream text(plain_text(bytes.text));
   std::string word;
   text >> word;
-  // A script that appends the id at each run leaves no doubt.
+  // A script that appends the id at each run leaves no doubt, and neither does a comment after the id.
   for (std::string further; text >> further;) {
-    if (further == word) continue;
-    word += " " + further;
-    break;
+    if (further.starts_with('#')) {
+      std::getline(text, further);
+    } else if (further != word) {
+      word += " " + further;
+      break;
+    }
   }
   const auto id = parse_number(word);
   if (!id)

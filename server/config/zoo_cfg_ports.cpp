@@ -111,6 +111,13 @@ void translate_peer_tls(translation& to) {
   translate_negotiation(to, "ssl.quorum.", "peer-tls-");
 }
 
+/// An empty value, as from an unset variable, must not open the port to all addresses.
+std::string http_address_of(translation& to, const std::string& key, const std::string& fallback) {
+  if (const auto* given = to.find(key); given != nullptr && given->value.empty())
+    to.refuse(*given, "the value is missing: add it, or remove the line");
+  return to.text(key, fallback);
+}
+
 /// False if there is no such port.
 bool translate_secure_metrics_port(translation& to) {
   const std::string key = "metricsProvider.httpsPort";
@@ -147,7 +154,8 @@ std::int64_t translate_metrics_port(translation& to) {
   if (port == 0 && !has_tls) return 0;
   to.set_number("metrics-port", port, "metricsProvider.httpPort");
   // Left unset, it follows the http-address of --set.
-  const auto host = to.text("metricsProvider.httpHost", to.is_overridden("http-address") ? "" : all_addresses);
+  const auto host =
+      http_address_of(to, "metricsProvider.httpHost", to.is_overridden("http-address") ? "" : all_addresses);
   if (!host.empty()) to.set_text("metrics-address", host, "metricsProvider.httpHost");
   return port;
 }
@@ -172,9 +180,10 @@ void translate_http_ports(translation& to) {
   if (serves_metrics && !is_asked_for) return;  // The port serves only the metrics.
   if (serves_metrics) to.set_number("metrics-port", 0, "");
   to.set_number("http-port", port, "admin.serverPort");
-  to.set_text("http-address",
-              to.text("admin.serverAddress", default_admin_address(to, serves_metrics && metrics_port != 0)),
-              "admin.serverAddress");
+  to.set_text(
+      "http-address",
+      http_address_of(to, "admin.serverAddress", default_admin_address(to, serves_metrics && metrics_port != 0)),
+      "admin.serverAddress");
   // Several servers on one machine often leave this port at its default, and only one of them gets it.
   if (!given && !serves_metrics && !to.is_overridden("http-port")) to.set_flag("http-port-required", false, "");
   to.copy_text("admin.commandURL", "http-commands-path");

@@ -83,8 +83,10 @@ void translation::add_flag(const std::string& name, const std::string& value) {
   if (!has_prefix && (row == nullptr || row->what == verdict::implied)) return;  // for the JVM or a library
   if (row != nullptr && row->where == source::file)
     return ignore(given, "ZooKeeper reads " + given.key + " only from zoo.cfg");
-  if (row != nullptr && has_prefix != (row->where == source::file_or_flag))
+  if (row != nullptr && has_prefix != (row->where == source::file_or_flag)) {
+    if (!has_prefix) misprefixed.push_back({flag_prefix + name, value, given.place});
     return ignore(given, "ZooKeeper reads it only as -D" + (has_prefix ? "" : flag_prefix) + given.key);
+  }
   properties_[given.key] = given;
 }
 
@@ -113,8 +115,13 @@ void translation::add_line(const property& given, const std::string& line) {
       return ignore(given, "\"" + given.value + "\" is not a valid value, and ZooKeeper does not read this line");
     remarks.push_back(given.place + " takes effect, although ZooKeeper reads it only as -D" + given.key);
   }
-  if (given.key.starts_with(flag_prefix))
-    return ignore(given, "ZooKeeper ignores it too; in zoo.cfg, write " + given.key.substr(flag_prefix.size()));
+  // People disable a line in this way, which works in ZooKeeper because the key becomes unknown.
+  if (given.key.starts_with(';') || given.key.starts_with("//"))
+    return ignore(given, "ZooKeeper ignores it too; begin a comment with #");
+  if (const auto name = given.key.substr(given.key.starts_with("-D") ? 2 : 0); name.starts_with(flag_prefix)) {
+    misprefixed.push_back({name, given.value, given.place});
+    return ignore(given, "ZooKeeper ignores it too; in zoo.cfg, write " + name.substr(flag_prefix.size()));
+  }
   const auto former = properties_.find(given.key);
   if (former != properties_.end() && former->second.value != given.value)
     ignore(former->second, line + " sets it again");

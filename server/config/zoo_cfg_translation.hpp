@@ -69,7 +69,8 @@ class translation {
   key_lines places;
   std::vector<std::string> errors;
   std::vector<std::string> remarks;
-  std::vector<std::string> unsafe_settings;        ///< config_origin
+  std::vector<property> misprefixed;         ///< ignored for a surplus or missing prefix; each key has "zookeeper."
+  std::vector<std::string> unsafe_settings;  ///< config_origin
   std::vector<std::filesystem::path> directories;  ///< zoo_cfg_result
 
  private:

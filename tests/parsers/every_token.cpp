@@ -117,15 +117,17 @@ TEST_CASE("each token of a zoo.cfg has an effect, is a comment, or is refused or
   });
 }
 
-TEST_CASE("each token of a myid has an effect or is refused") {
+TEST_CASE("each token of a myid has an effect, is a comment, or is refused") {
   const scratch_folder folder;
   const auto file =
       folder.write("zoo.cfg", std::format("dataDir={}\nserver.1=a:1:2\nserver.2=b:1:2\n", folder.path.string()));
   for_each_seed([&](random_input& random) {
     std::set<std::string> words;
     std::string text;
-    for (auto count = 1 + random.below(3); count > 0; --count)
-      text += *words.insert(random.one_of({"1", "2", "#", "x"})).first + random.one_of({" ", "\n", "\r\n"});
+    for (auto count = 1 + random.below(3); count > 0; --count) {
+      text += *words.insert(random.one_of({"1", "2", "x"})).first;
+      text += random.one_of({" ", "\n", "\r\n", "\n# was 2\n", " #\n"});
+    }
     CAPTURE(text);
     folder.write("myid", text);
     const auto result = load_zoo_cfg_ensemble(file);

@@ -134,9 +134,30 @@ class ZooCfg(harness.CommandTest):
                             ("sslQuorum=yes", ":3: sslQuorum=yes is neither true nor false"),
                             ("audit.enable=true # since May", "is neither true nor false: a comment needs a line of its own"),
                             ("maxClientCnxns=60 # each", "a comment needs a line of its own"),
+                            ("admin.serverPort=8081\nadmin.serverAddress=", ":4: admin.serverAddress=: the value is missing"),
+                            ("metricsProvider.httpPort=7000\nmetricsProvider.httpHost=", "httpHost=: the value is missing"),
                             ("initLimit=99999999999999999", "is larger than")):
             with self.subTest(lines):
                 self.assert_refused(self.translated(lines), told)
+
+    def test_comments_with_which_zookeeper_starts_are_not_refused(self):
+        (self.dir / "data").mkdir()
+        self.write("2\n# managed by Puppet\n", "data/myid")
+        servers = "server.1=a:2888:3888\nserver.2=b:2888:3888\n"
+        code, printed, remarks = self.translated(servers + ";server.3=c:2888:3888\n// server.4=d:2888:3888\n;maxClientCnxns=7\n")
+        self.assertEqual((code, remarks.count("begin a comment with #")), (0, 3), remarks)
+        self.assertIn("id = 2", printed.splitlines())
+        self.assertEqual(printed, self.translated(servers)[1])
+
+    def test_a_restriction_with_the_wrong_prefix_is_refused(self):
+        key = "sessionRequireClientSASLAuth"
+        for lines, *flags in [f"zookeeper.{key}=true"], [f"-Dzookeeper.{key}=true"], ["", f"-D{key}=true"]:
+            with self.subTest(lines):
+                code, _, errors = self.translated(lines, *flags)
+                self.assertEqual(code, 2, errors)
+                self.assertIn(f"write {key} in zoo.cfg or -Dzookeeper.{key} as a flag", errors)
+                self.assertEqual(self.translated(f"{lines}\n{key}=true", *flags)[0], 0)
+        self.assertEqual(self.translated(f"zookeeper.{key}=false\nzookeeper.snapCount=5")[0], 0)
 
     def test_data_that_zookeeper_found_from_its_working_directory_are_not_passed_over(self):
         home = self.dir / "home"

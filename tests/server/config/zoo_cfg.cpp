@@ -329,7 +329,7 @@ TEST_CASE("a slip in a zoo.cfg that would change who gets in, or who is a member
 
 TEST_CASE("a doubtful dataDir is used only if it has data") {
   const zookeeper_folder folder;
-  for (const std::string name : {"~/zk", "\"zk\"", "zk # data"}) {
+  for (const std::string name : {"~/zk", "\"zk\"", "zk # data", "zk ; data"}) {
     CHECK(has(folder.complaint("dataDir=" + name), "write the path out"));
     fs::create_directories(folder.path / name / "troupe");
     CHECK(folder.load_more("dataDir=" + name).loaded.config.data_dir == folder.path / name / "troupe");
