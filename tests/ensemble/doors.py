@@ -4,6 +4,8 @@ The tests write the two files in which `troupe apply` records a deployment. test
 
 import json
 import pathlib
+import re
+import tempfile
 import unittest
 import urllib.error
 import urllib.request
@@ -96,7 +98,6 @@ class Withdrawal(unittest.TestCase):
         self.deploy(2, "first other", "undone second")
         self.assert_open(2)
 
-        # A restore takes the znode back in the same way.
         self.assertEqual(self.cli(1, f'set {STORED} "first first"')[0], 0)
         self.wait_until_stored("first second")
 
@@ -112,6 +113,31 @@ class Withdrawal(unittest.TestCase):
         harness.wait_until(lambda: ensemble.mode(3), "node 3 has copied the data")
         self.assertNotEqual(self.cli(3, "ls /")[0], 0)
         self.assert_closed(3)
+
+    def test_a_node_stays_closed_through_a_restore_of_an_earlier_moment_and_a_recovery(self):
+        repository = harness.new_repository(self.enterContext(tempfile.TemporaryDirectory()))
+        ensemble = self.start(3, backup=f'{{to = "{repository}", archive-every = 200ms}}')
+        for node in ensemble.nodes:
+            self.deploy(node, "first")
+        self.cli(1, "create /before")
+        earlier = re.search(r"cZxid = (\w+)", self.cli(1, "stat /before")[1])[1]
+        for node in 1, 2:
+            self.deploy(node, "first second", "ended second")
+        self.assert_closed(3)
+        self.cli(1, "create /after")
+        harness.wait_until(lambda: "/after" in harness.run("tree", f"--repository={repository}")[1], "the archive")
+
+        file = "--config-file=" + ensemble.path(3, "node.conf")
+        ensemble.tool("restore", file, "--to-zxid=" + earlier, "--replace", "--yes")
+        self.wait_until_stored("first second")
+        self.assertNotIn("after", self.cli(1, "ls /")[1])
+        self.assert_closed(3)
+
+        ensemble.kill(1)
+        ensemble.kill(2)
+        ensemble.tool("recover", file, "--use=data", "--yes")
+        wait_for_finding(file, "withdrawal-missed", node=3)
+        self.assertNotEqual(self.cli(3, "ls /")[0], 0)
 
     def test_a_withdrawal_waits_for_the_feature_level(self):
         ensemble = self.start(1, **{"max-feature-level": "9"})

@@ -9,6 +9,8 @@ JAAS = "Server {{ org.apache.zookeeper.server.auth.DigestLoginModule required {}
 SETTINGS = 'sasl-users = "jaas.conf"\nhttp-address = "0.0.0.0"\nconsole = true\n'
 # The login is a certificate, and perhaps a SASL user with the password "secret".
 ADMIN = ("prod/admin.pem", None)
+STAYS = ("prod/app.pem", "stays")
+ALL_PORTS = {"client", "actor", "http"}
 
 
 class Withdrawal(MachinesTest):
@@ -19,8 +21,8 @@ class Withdrawal(MachinesTest):
         self.write_users("stays", "leaves")
         self.deploy()
         self.revoke_a_certificate_of_another_copy()
-        self.remove_a_user()
         self.drop_a_ca()
+        self.remove_a_user()
         self.overwrite_a_withdrawal()
 
     def here(self, script, succeeds=True):
@@ -34,19 +36,23 @@ class Withdrawal(MachinesTest):
         (self.machines.home / "prod/jaas.conf").write_text(JAAS.format(lines))
 
     def admitting_ports(self, node, login):
-        """The actor port is not probed, because no command speaks its protocol. Its sessions pass the same check."""
         certificate, user = login
         host = self.machines.hosts[node]
         cli = f"troupe cli --server={host}:2281 -timeout 3000 --tls-ca=trusted.pem --tls-certificate={certificate}"
         curl = f"curl --silent --fail --cacert trusted.pem --cert {certificate}"
-        probes = {"client": f"{cli} ls /", "http": f"{curl} 'https://{host}:3681/console/api/znode?path=/'"}
-        if user:  # The console knows SASL users only where SASL is enforced.
-            probes = {"client": f"{cli} --sasl={user}:secret ls /"}
+        if user:
+            cli += f" --sasl={user}:secret"
+            curl += f" --user {user}:secret"
+        probes = {
+            "client": f"{cli} ls /",
+            "actor": f"{cli} ask -s {host}:3281 missing 2>&1 | grep 'no actor .missing. of this node'",
+            "http": f"{curl} 'https://{host}:3681/console/api/znode?path=/'",
+        }
         return {port for port, probe in probes.items() if self.machines.run(WORKSTATION, probe).returncode == 0}
 
-    def withdraw(self, login, change):
+    def withdraw(self, login, change, valid=ADMIN):
         self.here("cp prod/ca.pem trusted.pem")
-        self.assertEqual(self.admitting_ports(3, login), {"client"} if login[1] else {"client", "http"})
+        self.assertEqual(self.admitting_ports(3, login), ALL_PORTS)
         self.sh(3, "systemctl stop troupe ssh")
         change()
         self.assertIn("serves no clients until you deploy to it: zoo3", self.deploy("--skip=zoo3"))
@@ -56,21 +62,18 @@ class Withdrawal(MachinesTest):
         self.sh(1, "troupe status --strict", succeeds=False)
         for node in self.machines.nodes:
             self.assertEqual(self.admitting_ports(node, login), set())
-        self.assertEqual(self.admitting_ports(3, ADMIN), set())
+        self.assertEqual(self.admitting_ports(3, valid), set())
 
         # The machine only catches up, so the machine that this deployment skips stays open.
         self.here("echo '; A comment.' >> prod/common.conf")
         self.deploy("--skip=zoo2")
         self.assertEqual(self.admitting_ports(3, login), set())
         for node in 2, 3:
-            self.assertEqual(self.admitting_ports(node, ADMIN), {"client", "http"})
+            self.assertEqual(self.admitting_ports(node, valid), ALL_PORTS)
 
     def revoke_a_certificate_of_another_copy(self):
         self.here("cp -a prod copy && troupe certs --dir=copy admin")
         self.withdraw(("copy/admin.pem", None), lambda: self.here("troupe certs --dir=prod --revoke admin"))
-
-    def remove_a_user(self):
-        self.withdraw(("prod/app.pem", "leaves"), lambda: self.write_users("stays"))
 
     def drop_a_ca(self):
         self.here("cp prod/app.pem old-app.pem")
@@ -79,6 +82,12 @@ class Withdrawal(MachinesTest):
             self.deploy()
         self.withdraw(("old-app.pem", None), lambda: self.here("troupe init --dir=prod --rotate-ca=finish"))
 
+    def remove_a_user(self):
+        """The console knows SASL users only where SASL is enforced."""
+        self.here("sed -i '/^enforce-auth-schemes/s/x509/sasl/' prod/common.conf")
+        self.deploy()
+        self.withdraw(("prod/app.pem", "leaves"), lambda: self.write_users("stays"), STAYS)
+
     def overwrite_a_withdrawal(self):
         """The nodes must not lock themselves out with the files of a copy that lacks the stored withdrawal."""
         self.here("rm -r copy && cp -a prod copy")
@@ -86,7 +95,7 @@ class Withdrawal(MachinesTest):
         self.deploy()
         self.assertIn("undo a deployment from another copy", self.deploy("--overwrite", "copy"))
         for node in self.machines.nodes:
-            self.assertEqual(self.admitting_ports(node, ("prod/app.pem", "stays")), {"client"})
+            self.assertEqual(self.admitting_ports(node, STAYS), ALL_PORTS)
         self.assertIn("Nothing to do", self.deploy(directory="copy"))
 
 
