@@ -6,7 +6,7 @@ import artifacts
 from systemd_machines import WORKSTATION, MachinesTest
 
 JAAS = "Server {{ org.apache.zookeeper.server.auth.DigestLoginModule required {}; }};"
-SETTINGS = 'sasl-users = "jaas.conf"\nhttp-address = "0.0.0.0"\nconsole = true\n'
+SETTINGS = 'sasl-users = "jaas.conf"\nhttp-address = "0.0.0.0"\nconsole = true\nmax-feature-level = 9\n'
 # The login is a certificate, and perhaps a SASL user with the password "secret".
 ADMIN = ("prod/admin.pem", None)
 STAYS = ("prod/app.pem", "stays")
@@ -18,8 +18,7 @@ class Withdrawal(MachinesTest):
         self.boot("zoo1", "zoo2", "zoo3").install_troupe()
         self.here("troupe init --dir=prod zoo1 zoo2 zoo3")
         self.here(f"printf %s {shlex.quote(SETTINGS)} >> prod/common.conf")
-        self.write_users("stays", "leaves")
-        self.deploy()
+        self.withdraw_below_level_10()
         self.revoke_a_certificate_of_another_copy()
         self.drop_a_ca()
         self.remove_a_user()
@@ -70,6 +69,14 @@ class Withdrawal(MachinesTest):
         self.assertEqual(self.admitting_ports(3, login), set())
         for node in 2, 3:
             self.assertEqual(self.admitting_ports(node, valid), ALL_PORTS)
+
+    def withdraw_below_level_10(self):
+        self.write_users("stays", "leaves", "first")
+        self.deploy()
+        self.write_users("stays", "leaves")
+        self.assertRegex(self.deploy("--skip=zoo3"), "below feature level 10, so these machines still admit .* zoo3")
+        self.here("sed -i /^max-feature-level/d prod/common.conf")
+        self.deploy()
 
     def revoke_a_certificate_of_another_copy(self):
         self.here("cp -a prod copy && troupe certs --dir=copy admin")

@@ -285,6 +285,10 @@ class MigrateIn(harness.CommandTest):
                   f"ssl.trustStore.location={self.dir}/ca.pem", sep="\n", file=file)
         self.run_migrate(*back)
         self.assertIn("tls-crl does not revoke", self.run_migrate(*back, f"--set=tls-crl={self.dir}/ca.crl", code=2))
+        self.assertEqual(harness.run("certs", f"--dir={self.dir}/other", "app")[0], 0)
+        self.assertIn("another CA than", self.run_migrate(*back, f"--set=tls-ca={self.dir}/other/ca.pem", code=2))
+        superusers = "-Dzookeeper.X509AuthenticationProvider.superUser=CN=old", '--set=x509-super-user="CN=new"'
+        self.assertIn("the former one of x509-super-user", self.run_migrate(*back, *superusers, code=2))
 
     def test_a_standalone_server_without_its_transaction_log_is_refused(self):
         machines = self.machines_with((0, []))
