@@ -1,10 +1,12 @@
 #include "server/config/credentials.hpp"
 
+#include <format>
 #include <stdexcept>
 
 #include "actors/peer/secret.hpp"
 #include "base/java_properties.hpp"
 #include "base/net/kerberos/environment.hpp"
+#include "base/printable.hpp"
 
 namespace troupe {
 namespace {
@@ -18,6 +20,11 @@ sasl_credentials read_server_section(const std::filesystem::path& file, const st
   }
   const auto section = read_jaas(file, name, properties);
   sasl_credentials result{section.users(), {}, {}};
+  // An unset variable in a template leaves such a user, as whom anybody could log in.
+  for (const auto& [user, password] : result.users)
+    if (password.empty())
+      throw std::runtime_error(std::format("{}: the password of the user {} is empty; set it, or remove the user",
+                                           file.string(), printable(user)));
   if (!section.uses_kerberos) {
     if (!result.users.empty()) return result;
     throw std::runtime_error(file.string() + " names no user: its section " + name +

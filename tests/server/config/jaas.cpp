@@ -66,13 +66,15 @@ TEST_CASE("a slip in a JAAS file is refused with its line and its cause, and wit
   CHECK(parse_jaas(start + "/user_bob=\"second\"\n;};", "f", "Server").users() == tree::sasl_users{{"ann", "first"}});
 }
 
-TEST_CASE("a file of users that names none is refused with the reason") {
+TEST_CASE("a file of users that names none, or one without a password, is refused with the reason") {
   node_config config;
   config.sasl_users = std::filesystem::temp_directory_path() / ("troupe-jaas-" + std::to_string(::getpid()));
   for (const auto* text : {"", "Client { x required user_ann=\"x\"; };", "Server { x required; };"}) {
     std::ofstream(config.sasl_users) << text;
     CHECK_THROWS_WITH(sasl_credentials_of(config), doctest::Contains("names no user: its section Server"));
   }
+  std::ofstream(config.sasl_users) << R"(Server { x required user_ann="x" user_super=""; };)";
+  CHECK_THROWS_WITH(sasl_credentials_of(config), doctest::Contains("the password of the user super is empty"));
   std::filesystem::remove(config.sasl_users);
   CHECK_THROWS_WITH(sasl_credentials_of(config), doctest::Contains("cannot be read"));
 }
