@@ -246,6 +246,14 @@ class Adopt(harness.CommandTest):
         for name in "peer-secret", "ca.pem", ".history", "nodes/zoo2/jaas.conf", "nodes/zoo2/node.pem":
             self.assertEqual(self.text(f"new/{name}"), self.text(f"prod/{name}"), name)
 
+    def test_the_members_that_release_0_11_has_recorded_keep_their_meaning(self):
+        self.troupe("init", "--dir=prod", "zoo1=lb", "zoo2", "zoo3")
+        self.deploy("prod")
+        for host in HOSTS:
+            self.put(f"etc/{host}/.deployment/members", "1 zoo1 lb ; first\n2 zoo2 observer voter\n3  zoo3\n")
+        self.adopt("new", *HOSTS)
+        self.assertEqual(self.text("new/members"), "1 zoo1 name=lb ; first\n2 zoo2 voter\n3  zoo3\n")
+
     def test_deployments_that_have_diverged_need_a_choice(self):
         self.deploy_and_copy()
         for directory, host, tick in ("prod", "zoo1", "1s"), ("copy", "zoo2", "3s"):

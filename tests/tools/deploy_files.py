@@ -69,6 +69,12 @@ class Deploy(harness.CommandTest):
         key = file.read_text().partition("END CERTIFICATE-----\n")[2]
         file.write_text(reissue(file, self.prod / "ca.pem", self.prod / "ca.key", days_old, days_left) + key)
 
+    def test_a_misnamed_file_of_a_machine_stops_the_deployment(self):
+        (self.prod / "machines").mkdir()
+        self.append("machines/zoo2.cfg", 'memory = "4GiB"')
+        self.assert_refused(self.run_troupe("deploy", "--yes"), "prod/machines/zoo2.cfg would have no effect")
+        self.assertEqual(list(self.machines.iterdir()), [])
+
     def test_a_change_is_an_edit_and_one_command(self):
         self.deploy()
         before = self.files()

@@ -1,6 +1,8 @@
 """The files that `troupe init` writes, and what it refuses. tests/release/init_machines.py runs them."""
 
 import os
+import random
+import shutil
 import subprocess
 
 import harness
@@ -116,6 +118,85 @@ class Init(harness.CommandTest):
                               ("1 zoo1 address=zoo1", "a host and a port"), ("1 observer zoo1", "is a role")):
             self.put("members", line)
             self.assert_refused(self.run_init(), message)
+
+    def names_of(self, host):
+        return self.openssl("x509", "-in", f"nodes/{host}/node.pem", "-noout", "-ext", "subjectAltName")
+
+    def test_a_further_name_without_a_dot_needs_its_key(self):
+        self.init("zoo1=lb,2001:db8::1", "zoo2")
+        self.assertIn("\n1 zoo1 name=lb 2001:db8::1\n", (self.prod / "members").read_text())
+        self.init("zoo1=lb")
+        self.assertIn("DNS:lb,", self.names_of("zoo1"))
+        for words, message in (("obsever", "'obsever' is unknown"), ("lb", "needs name="), ("name=", "'' is not a host name"),
+                               ("observer voter", "role a second time"), ("weight=2 weight=3", "weight a second time")):
+            with self.subTest(words):
+                self.put("members", f"1 zoo1\n2 zoo2 {words}\n")
+                self.assert_refused(self.run_init(), "prod/members:2: ", message)
+
+    def test_a_line_that_is_appended_without_a_line_end_moves_no_node(self):
+        for third, fourth, message in (("zoo3", "zoo4", "'zoo4' is unknown"), ("192.0.2.3", "192.0.2.4", "`3 192.0.2.3` and `4 192.0.2.4`"),
+                                       ("c.example.org", "d.example.org", "`3 c.example.org` and `4 d.example.org`")):
+            with self.subTest(third):
+                self.put("common.conf", '[troupe]\ndata-dir = "/var/lib/troupe"\npeer-secret = "peer-secret"\n')
+                self.put("peer-secret", "a1" * 32)
+                (self.prod / "peer-secret").chmod(0o600)
+                self.put("members", f"1 zoo1\n3 {third}")
+                self.init()
+                self.put("members", f"1 zoo1\n3 {third}4 {fourth}\n")
+                self.assert_refused(self.run_init(), message)
+        shutil.rmtree(self.prod / "nodes/c.example.org")
+        self.assertIn("zoo1, c.example.org4.", self.init())
+
+    def test_each_word_of_members_has_an_effect_is_a_comment_or_is_refused(self):
+        self.init("zoo1", "zoo2")
+
+        def reading(words):
+            self.put("members", "1 zoo1\n2 zoo2 " + " ".join(words) + "\n")
+            code, _, errors = self.run_init()
+            self.assertIn(code, (0, 2), errors)
+            return (self.node_conf("zoo2"), self.names_of("zoo2")) if code == 0 else None
+
+        for seed in range(8):
+            draw = random.Random(seed)
+            words = draw.sample(["observer", "name=lb", "zk.example.org", "192.0.2.7", "election-port=3888", "clients=zoo2:2181"], 3)
+            with self.subTest(seed=seed, words=words):
+                meant = reading(words)
+                self.assertIsNotNone(meant)
+                self.assertEqual(reading([*words, draw.choice("#;") + " voter x"]), meant)
+                place = draw.randrange(len(words))
+                self.assertNotEqual(reading(words[:place] + words[place + 1:]), meant)
+                stray = draw.choice(["obsever", "7", "//", "=", "x=1", "3 zoo3", "election-port=1 election-port=2"])
+                self.assertIsNone(reading([*words[:place], stray, *words[place:]]), stray)
+
+    def test_each_file_in_machines_has_an_effect_is_hidden_or_is_refused(self):
+        self.init("zoo1", "zoo2", "--set=sasl-users=jaas.conf")
+        names = ["zoo2.conf", "zoo2/jaas.conf", ".zoo2.conf.swp", "zoo2.cfg", "zoo2.conf.txt", "zoo2", "zo2/jaas.conf", "zoo2/node.conf"]
+        draw = random.Random(1)
+        for _ in range(12):
+            names.append(draw.choice(["zoo2", "Zoo2", "zoo2.a"]) + draw.choice([".conf", "/jaas.conf"]) + draw.choice(["", "", "~", "/a"]))
+        for number, name in enumerate(names, 1):
+            with self.subTest(name):
+                line = f'memory = "{number}GiB"\n'
+                self.put(f"machines/{name}", line)
+                result = self.run_init()
+                shutil.rmtree(self.prod / "machines")
+                if result[0] != 0:
+                    self.assert_refused(result, "prod/machines/" + name.removesuffix("/a"))
+                    self.assertNotIn(name, names[:3])
+                elif not name.startswith("."):
+                    self.assertTrue(any(line.encode() in self.files().get(f"nodes/zoo2/{file}", b"") for file in ("node.conf", "jaas.conf")))
+
+    def test_a_broken_link_does_not_pass_for_a_missing_file(self):
+        self.init("zoo1")
+        for name in "ca.crl", "served", "days", "machines", "machines/zoo1.conf":
+            with self.subTest(name):
+                (self.prod / name).parent.mkdir(exist_ok=True)
+                (self.prod / name).symlink_to("missing")
+                result = self.run_init()
+                (self.prod / name).unlink()
+                self.assert_refused(result, f"prod/{name} ")
+        self.put("days", "one year")
+        self.assert_refused(self.run_init(), "prod/days must have only a number")
 
     def test_the_nodes_require_a_secret_that_the_settings_name(self):
         self.put("members", "1 zoo1\n2 zoo2\n")

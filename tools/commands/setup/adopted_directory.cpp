@@ -15,6 +15,7 @@
 #include "tools/commands/setup/files.hpp"
 #include "tools/commands/setup/init_plan.hpp"
 #include "tools/commands/setup/issued_file.hpp"
+#include "tools/commands/setup/members_text.hpp"
 #include "tools/commands/setup/named_files.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/commands/setup/settings_text.hpp"
@@ -110,6 +111,7 @@ adopted_directory follow_record(const std::vector<machine_copy>& all,
   const auto& newest = newest_of(recording);
   adopted_directory result{.sources = newest.state, .history = newest.history};
   result.sources.erase(issued_file);
+  result.sources[members_file] = recorded_members(content_in(newest.state, members_file));
   const auto plan = plan_of_sources(result.sources);
   std::map<std::string, const machine_copy*> copies;  // by the name in `members`
   for (const auto& copy : all) {

@@ -310,6 +310,7 @@ int deploy_command(deploy_options options) {
     throw usage_error("--dir=" + directory.string() + " is not a directory of `troupe init`: it has no file `members`");
   const directory_lock lock(directory);
   const auto plan = plan_in_directory({.directory = directory});
+  refuse_unread_machine_files(directory, plan);
   options.request.follows_files = plan.config.members_from_file;
   return deploy_run(options, plan).run();
 }

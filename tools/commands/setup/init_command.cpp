@@ -83,6 +83,7 @@ int init_command(const init_options& options) {
   ensure_directory(directory, private_directory_mode);
   const directory_lock lock(directory);
   const auto plan = plan_in_directory(options.request);
+  refuse_unread_machine_files(directory, plan);
   require_secrets(directory, plan);
   const auto advice = options.rotation_step.empty() ? "" : rotate_ca(directory, options.rotation_step);
   // The first step of a rotation is also the remedy for a lost key.

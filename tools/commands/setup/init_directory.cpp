@@ -1,14 +1,18 @@
 #include "tools/commands/setup/init_directory.hpp"
 
 #include <algorithm>
+#include <format>
 #include <iterator>
 #include <sstream>
 
 #include "base/plain_text.hpp"
+#include "base/printable.hpp"
 #include "base/text.hpp"
 #include "server/config/configuration_source.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/issued_file.hpp"
+#include "tools/commands/setup/named_files.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/deployment/apply_plan.hpp"
 
@@ -23,10 +27,21 @@ std::optional<std::string> text_if_present(const std::filesystem::path& file) {
   return plain_text(bytes.text);
 }
 
+/// The directory may lack each of these files, so a link to a missing file would pass for a directory without revocations, for example.
+void refuse_broken_links(const std::filesystem::path& directory) {
+  for (const auto& name : std::vector<std::string>{settings_file, members_file, machines_folder, days_file, served_file,
+                                                   issued_file, revocation_file, deployment::history_file}) {
+    const auto file = directory / name;
+    if (std::filesystem::is_symlink(file) && !std::filesystem::exists(file))
+      throw usage_error(file.string() + " is a link to a file that is missing: restore that file, or correct the link");
+  }
+}
+
 }  // namespace
 
 init_plan plan_in_directory(const init_request& request) {
   const auto& directory = request.directory;
+  refuse_broken_links(directory);
   earlier_run earlier{text_if_present(directory / settings_file), text_if_present(directory / members_file),
                       std::filesystem::exists(directory / revocation_file),
                       std::filesystem::exists(directory / served_file)};
@@ -35,10 +50,38 @@ init_plan plan_in_directory(const init_request& request) {
     if (entry.path().extension() != ".conf" || entry.is_directory()) continue;
     if (const auto text = text_if_present(entry.path())) earlier.own_settings[entry.path().stem().string()] = *text;
   }
-  for (const auto& entry : std::filesystem::directory_iterator(directory / "nodes", missing))
-    if (const auto text = text_if_present(entry.path() / deployment::node_conf_file))
-      earlier.node_confs.push_back(*text);
+  for (const auto& entry : std::filesystem::directory_iterator(directory / "nodes", missing)) {
+    const auto text = text_if_present(entry.path() / deployment::node_conf_file);
+    if (!text) continue;
+    earlier.node_confs.push_back(*text);
+    earlier.written_hosts.insert(entry.path().filename().string());
+  }
   return plan_init(request, earlier);
+}
+
+void refuse_unread_machine_files(const std::filesystem::path& directory, const init_plan& plan) {
+  const auto folder = directory / machines_folder;
+  if (!std::filesystem::exists(folder)) return;
+  if (!std::filesystem::is_directory(folder))
+    throw usage_error(folder.string() + " must be a folder; the list of the machines belongs into the file `members`");
+  auto read = named_sources(directory, plan);
+  for (const auto& one : plan.machines) read.insert(std::format("{}/{}.conf", machines_folder, one.host));
+  std::filesystem::recursive_directory_iterator entry(folder,
+                                                      std::filesystem::directory_options::follow_directory_symlink);
+  for (; entry != std::filesystem::recursive_directory_iterator(); ++entry) {
+    const auto& file = entry->path();
+    // Editors and Git keep hidden files in any folder.
+    if (file.filename().string().starts_with('.')) {
+      entry.disable_recursion_pending();
+      continue;
+    }
+    const bool is_read = read.contains((machines_folder / file.lexically_relative(folder)).string());
+    if (is_read ? entry->is_regular_file() : entry->is_directory()) continue;
+    throw usage_error(
+        std::format("{} would have no effect: rename or delete it. That folder takes only the files HOST.conf, and "
+                    "HOST/NAME if a setting of that machine or its JAAS file names NAME. The hosts are {}",
+                    printable(file.string()), joined(plan.machines, ", ", &machine::host)));
+  }
 }
 
 std::vector<std::string> read_history(const std::filesystem::path& folder) {

@@ -1,6 +1,7 @@
 #include "tools/commands/setup/init_plan.hpp"
 
 #include <algorithm>
+#include <format>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "tools/commands/commands.hpp"
 #include "tools/commands/setup/certificates.hpp"
 #include "tools/commands/setup/files.hpp"
+#include "tools/commands/setup/members_text.hpp"
 #include "tools/commands/setup/named_files.hpp"
 #include "tools/commands/setup/revocation.hpp"
 #include "tools/commands/setup/secured_ensemble.hpp"
@@ -24,7 +26,6 @@ namespace troupe::tools::setup {
 
 namespace {
 
-constexpr int max_id = 255;
 constexpr std::uint16_t default_peer_port = 2681;
 const std::filesystem::path installed_directory = "/etc/troupe";
 const std::string peer_secret_file = "peer-secret";
@@ -34,76 +35,6 @@ const std::string backup_key_file = "backup.key";
 
 bool has_host(const std::vector<machine>& machines, const std::string& host) {
   return std::ranges::count(machines, host, &machine::host) != 0;
-}
-
-void read_member_key(const std::string& word, const std::string& place, machine& to) {
-  const auto key = key_of_setting(word);
-  const auto value = word.substr(key.size() + 1);
-  const auto wrong = [&](const std::string& what) {
-    return usage_error(place + ": '" + printable(word) + "' " + what);
-  };
-  const auto address = [&] {
-    const auto parsed = parse_endpoint(value);
-    if (!parsed || parsed->port == 0) throw wrong("needs a host and a port, such as " + key + "=zoo1:2888");
-    return *parsed;
-  };
-  const auto number = [&](int least, int most) {
-    const auto parsed = parse_integer<int>(value).value_or(-1);
-    if (parsed < least || parsed > most)
-      throw wrong("needs a number from " + std::to_string(least) + " to " + std::to_string(most));
-    return static_cast<std::uint16_t>(parsed);
-  };
-  if (key == "address")
-    to.member.address = address();
-  else if (key == "own-address")
-    to.own_address = address();
-  else if (key == "clients")
-    to.member.clients = address();
-  else if (key == "election-port")
-    to.member.election_port = number(1, UINT16_MAX);
-  else if (key == "weight")
-    to.member.weight = number(0, 1000);
-  else if (key == "group")
-    to.member.group = number(1, 1000);
-  else
-    throw wrong(
-        "is unknown: a line takes `observer`, further names, address=, own-address=, weight=, group=, clients= and "
-        "election-port=");
-}
-
-void read_member_word(const std::string& word, const std::string& place, machine& to) {
-  const auto role = lower_case(word);
-  if (role == "observer" || role == "voter" || role == "participant")
-    to.member.observer = role == "observer";
-  else if (word.find('=') != std::string::npos)
-    read_member_key(word, place, to);
-  else
-    to.further_names.push_back(checked_host(word, place));
-}
-
-std::vector<machine> listed_machines(const std::string& text, const std::filesystem::path& file) {
-  std::vector<machine> machines;
-  std::istringstream lines(text);
-  int line_number = 0;
-  for (std::string line; std::getline(lines, line);) {
-    const auto place = file.string() + ":" + std::to_string(++line_number);
-    std::istringstream words(line.substr(0, line.find_first_of(";#")));
-    std::string id_text;
-    std::string host;
-    words >> id_text >> host;
-    if (id_text.empty()) continue;
-    machine listed;
-    listed.id = parse_integer<int>(id_text).value_or(0);
-    if (listed.id < 1 || listed.id > max_id || host.empty())
-      throw usage_error(place + ": a line must have an id from 1 to 255 and a host, such as `1 zoo1`");
-    listed.host = checked_host(host, place);
-    for (std::string word; words >> word;) read_member_word(word, place, listed);
-    if (has_host(machines, listed.host) || std::ranges::count(machines, listed.id, &machine::id) != 0)
-      throw usage_error(place + ": an earlier line has the id " + id_text + " or the host " + host +
-                        "; list each machine once");
-    machines.push_back(listed);
-  }
-  return machines;
 }
 
 /// A second id for the same machine would cost the quorum, so a name that looks like another name of a listed machine is refused.
@@ -121,18 +52,28 @@ void refuse_other_name(const std::string& host, const std::vector<machine>& mach
   }
 }
 
-/// Appends the name to the machine's line, before a comment.
+/// `echo '4 10.0.0.4' >>` after the line `3 10.0.0.3` without a line end gives a valid line, which moves node 3 to another host.
+void refuse_joined_lines(const std::vector<machine>& machines, const std::set<std::string>& written_hosts,
+                         const std::filesystem::path& directory) {
+  for (const auto& one : machines) {
+    if (one.further_names.empty() || written_hosts.contains(one.host)) continue;
+    for (const auto& former : written_hosts) {
+      if (has_host(machines, former) || !one.host.starts_with(former)) continue;
+      const auto id = one.host.substr(former.size());
+      if (!parse_integer<std::uint8_t>(id)) continue;
+      throw usage_error(std::format(
+          "{0}: the line of node {1} seems to be two lines without a line end between them: write `{1} {2}` and "
+          "`{3} {4}` on separate lines. If node {1} does move to {5}, delete {6}",
+          (directory / members_file).string(), one.id, former, id, one.further_names.front(), one.host,
+          (directory / "nodes" / former).string()));
+    }
+  }
+}
+
 void add_further_name(const std::string& name, machine& to, std::string& members) {
   if (name == to.host || std::ranges::count(to.further_names, name) != 0) return;
   to.further_names.push_back(name);
-  std::istringstream lines(std::exchange(members, {}));
-  for (std::string line; std::getline(lines, line);) {
-    const auto content = line.substr(0, line.find_first_of(";#"));
-    int id = 0;
-    std::istringstream(content) >> id;
-    if (id == to.id) line.insert(content.find_last_not_of(" \t") + 1, " " + name);
-    members += line + "\n";
-  }
+  members = with_further_name(members, to.id, name);
 }
 
 void add_machine(const std::string& host, init_plan& plan) {
@@ -140,7 +81,8 @@ void add_machine(const std::string& host, init_plan& plan) {
   machine added;
   added.host = host;
   added.id = plan.machines.empty() ? 1 : std::ranges::max(plan.machines, {}, &machine::id).id + 1;
-  if (added.id > max_id) throw usage_error("init: '" + host + "' would get an id above 255, the highest node id");
+  if (added.id > max_machine_id)
+    throw usage_error("init: '" + host + "' would get an id above 255, the highest node id");
   added.is_new = true;
   plan.members += std::to_string(added.id) + " " + host + "\n";
   plan.machines.push_back(added);
@@ -390,19 +332,6 @@ std::string checked_host(const std::string& given, const std::string& place) {
   return host;
 }
 
-std::string member_line(const machine& one) {
-  const auto& member = one.member;
-  auto line = std::to_string(one.id) + " " + one.host + (member.observer ? " observer" : "");
-  for (const auto& name : one.further_names) line += " " + name;
-  line += " address=" + member.address.text();
-  if (one.own_address) line += " own-address=" + one.own_address->text();
-  if (member.weight != 1) line += " weight=" + std::to_string(member.weight);
-  if (member.group != 0) line += " group=" + std::to_string(member.group);
-  if (member.election_port != 0) line += " election-port=" + std::to_string(member.election_port);
-  if (member.clients.port != 0) line += " clients=" + member.clients.text();
-  return line;
-}
-
 std::string member_add_options(const member_config& member) {
   std::string options = member.observer ? " --observer" : "";
   if (member.weight != 1) options += " --weight=" + std::to_string(member.weight);
@@ -433,6 +362,7 @@ init_plan plan_init(const init_request& request, const earlier_run& earlier) {
   if (earlier.settings && !earlier.members)
     throw usage_error((request.directory / members_file).string() +
                       " is missing: restore it, or write a line with the id and the host of each node");
+  refuse_joined_lines(plan.machines, earlier.written_hosts, request.directory);
   add_machines(request.hosts, plan);
 
   const auto requested = requested_settings(request);

@@ -2,7 +2,7 @@
 /// What `troupe init` writes, decided without I/O. The layout of its directory:
 ///
 ///   DIR/common.conf     the settings of all nodes; the user may edit it
-///   DIR/members         a line "ID HOST [observer] [FURTHER NAMES] [KEY=VALUE...]" for each machine; the user may edit it
+///   DIR/members         a line "ID HOST [observer] [FURTHER NAMES] [KEY=VALUE...]" for each machine (members_text.hpp); the user may edit it
 ///   DIR/machines/HOST.conf    the settings in which one machine differs; the user writes it
 ///   DIR/machines/HOST/        see named_files.hpp
 ///   DIR/ca.pem, ca.key, admin.pem, app.pem, peer-secret, backup.key
@@ -18,6 +18,7 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,8 @@ inline const std::string machines_folder = "machines";
 inline const std::string days_file = "days";
 inline const std::string served_file = "served";
 inline const std::string node_conf_heading = "; Written by `troupe init`.";
+
+inline constexpr int max_machine_id = 255;
 
 struct init_request {
   std::filesystem::path directory;
@@ -47,6 +50,7 @@ struct earlier_run {
   bool has_served = false;
   std::map<std::string, std::string> own_settings{};  ///< the texts of machines/HOST.conf, by HOST
   std::vector<std::string> node_confs{};              ///< the texts of all nodes/HOST/node.conf
+  std::set<std::string> written_hosts{};              ///< the HOST of each of those
 };
 
 struct machine {
@@ -82,9 +86,6 @@ struct init_plan {
 /// A host becomes a part of paths, certificates and shell commands, so only the characters of host names are allowed.
 /// Returns it in lower case. `place` begins the message of the usage_error.
 std::string checked_host(const std::string& given, const std::string& place);
-
-/// The line of the file `members` for this machine, without a newline. It needs `id`, `host` and `member`.
-std::string member_line(const machine&);
 
 /// The options with which `troupe member add` adds this member, each after a blank, quoted for a shell.
 std::string member_add_options(const member_config&);

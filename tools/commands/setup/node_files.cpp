@@ -33,9 +33,10 @@ namespace {
 int remembered_days(const std::filesystem::path& directory) {
   const auto file = directory / days_file;
   if (!std::filesystem::exists(file)) return default_days;
-  const auto days = parse_integer<int>(secret_text(read_text_file(file))).value_or(0);
-  check_days(file.string(), days);
-  return days;
+  const auto days = parse_integer<int>(secret_text(read_text_file(file)));
+  if (!days) throw usage_error(file.string() + " must have only a number of days: run `troupe init` with --days=N");
+  check_days(file.string(), *days);
+  return *days;
 }
 
 /// A link counts as the file that it names. Git and Ansible do not keep modes, so any such file is taken for a secret.
