@@ -146,7 +146,7 @@ has_confluent_variables() {
 
 is_set_up_for_zookeeper() {
   ! has_mounted_node_conf || return 1
-  [ ! -f "$conf_dir/zoo.cfg" ] || return 0
+  [[ ! -f $conf_dir/zoo.cfg && ${#flag_scripts[@]} = 0 ]] || return 0
   ! is_any_set ZOO_{MY_ID,SERVERS,CFG_EXTRA,TICK_TIME,INIT_LIMIT,SYNC_LIMIT,MAX_CLIENT_CNXNS,STANDALONE_ENABLED,ADMINSERVER_ENABLED} \
     ZOO_{4LW_COMMANDS_WHITELIST,AUTOPURGE_PURGEINTERVAL,AUTOPURGE_SNAPRETAINCOUNT,DATA_DIR,DATA_LOG_DIR} {SERVER_,}JVMFLAGS || return 0
   # Earlier releases started from node.conf in spite of the following signs, so a node with such data continues to.
@@ -185,6 +185,15 @@ list_ignored_variables() {
   done
 }
 
+# Prints the variables that take any setting, in the words of the image that this container replaces.
+print_variables_for_keys() {
+  if has_confluent_variables; then
+    echo "ZOOKEEPER_SERVERS, KAFKA_OPTS or a mounted $conf_dir/zoo.cfg"
+  else
+    echo "ZOO_SERVERS, ZOO_MY_ID, ZOO_CFG_EXTRA or JVMFLAGS"
+  fi
+}
+
 # $1 is what configures the node. Values may be passwords, so none is printed.
 report_ignored_variables() {
   local name
@@ -200,6 +209,8 @@ refuse_ignored_switches() {
     value=${!name}
     [[ ! ${value,,} =~ ^(no|false|none)$ ]] || continue
     case ${name^^} in
+      # ZooKeeper has never read this key, so the variable has protected nothing.
+      ZOO*_REQUIRE_CLIENT_AUTH_SCHEME) ;;
       ZOO_SERVERS_FILE | ZOO_SERVER_ID_FILE | ZOO_ENABLE_*AUTH_FILE | ZOO_TLS_*_ENABLE_FILE | ZOO*_SERVER_[0-9]* | \
         ZOO*_SECURE*CLIENT*PORT | ZOO*SSLQUORUM | ZOO*_SSL_QUORUM | ZOO*REQUIRE*AUTH* | ZOO*REQUIRE*SASL | ZOO*ENFORCE_AUTH*)
         fail "$name is a variable that this container does not read: configure that in $1, and remove it"

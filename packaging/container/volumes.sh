@@ -153,14 +153,3 @@ report_unreadable_configuration() {
   [ ${#unreadable[@]} = 0 ] ||
     warn "user $EUID cannot read ${unreadable[*]}: on the host, make user $EUID the owner of the mounted folder and its files, or mount a copy that this user owns (see \"Secured ensemble\" in containers.md)"
 }
-
-# $1 is the file that configures the node.
-report_unused_configuration() {
-  local point file
-  for point in "${mounts[@]}"; do
-    for file in "$point" "$point"/{zoo.cfg,zookeeper.properties}; do
-      [[ -f $file && ! $file -ef $1 && ($file = */zoo.cfg || $file = */zookeeper.properties) ]] || continue
-      warn "$file is ignored: the node is configured by $1. To use the file, mount it at $conf_dir/zoo.cfg"
-    done
-  done
-}

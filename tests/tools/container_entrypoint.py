@@ -3,6 +3,7 @@
 The test's directory stands for the container's root, and a file for its table of mounts. tests/release/image.py has real mounts."""
 import os
 import pathlib
+import random
 import re
 import shutil
 import socket
@@ -397,7 +398,7 @@ class EntryPoint(ZooCfgTest):
         self.assertIn("KAFKA_OPTS is ignored", self.dry_run(KAFKA_OPTS="-Djava.security.auth.login.config=jaas")[2])
         self.printed(self.variables(ZOO_SERVICE_PORT_TLS="2281", ZK_CLUSTER_PORT="tcp://127.0.0.1:2181"))
         self.write(f"dataDir={self.dir}/data-1\nclientPort=2182\n", "conf/zoo.cfg")
-        self.assertIn("ZOO_SERVERS is ignored", self.dry_run(ZOO_SERVERS="a:1:2,b:1:2")[2])
+        self.assertIn("ZOO_SERVERS is ignored", self.dry_run(ZOO_SERVERS="server.1=a:1:2;2181")[2])
 
     def test_a_myid_file_that_overrides_the_variable_is_reported(self):
         self.assertEqual(self.dry_run(ZOO_MY_ID="1")[::2], (0, ""))
@@ -431,6 +432,90 @@ class EntryPoint(ZooCfgTest):
         self.assertIn("tick = 700ms", out.splitlines())
         self.assertIn("skip-acl = true", out.splitlines())
         self.assertRegex(err, r"\Atroupe: ZOO_TICK_TIME is ignored.*\n\Z")
+
+    def test_a_directory_or_a_broken_link_in_place_of_a_file_stops_the_start(self):
+        for name in "conf/zoo.cfg", "opt/bitnami/zookeeper/conf/zoo.cfg", "conf/java.env", "conf/zookeeper-env.sh":
+            with self.subTest(name):
+                file = self.dir / name
+                self.mount(name)
+                results = [self.dry_run(), self.dry_run(ZOO_MY_ID="1")]
+                self.mount()
+                file.rmdir()
+                file.symlink_to("missing")
+                of_link = self.dry_run()
+                file.unlink()
+                for result in results:
+                    self.assert_refused(result, f"{name} is a directory")
+                self.assert_refused(of_link, f"{name} is a link")
+        self.assert_refused(self.dry_run(ZOO_CONF_DIR=str(self.dir / "cnof")), "cnof, which does not exist")
+        self.assertEqual(list((self.dir / OWN).iterdir()), [])
+
+    def test_a_server_list_beside_a_file_without_an_ensemble_stops_the_start(self):
+        lists = {"ZOO_SERVERS": "server.1=a:1:2;2181 server.2=b:1:2;2181"}, {"ZOOKEEPER_SERVERS": "a:1:2;b:1:2"}
+        self.mount("etc/troupe")
+        self.assert_refused(self.dry_run(**lists[0]), "node.conf, which lists none")
+        self.mount()
+        standalone = f"dataDir={self.dir / OWN}\nclientPort=2182\n"
+        self.write(standalone, "conf/zoo.cfg")
+        for variables in lists:
+            self.assert_refused(self.dry_run(**variables), "zoo.cfg, which lists none")
+        self.write(standalone + "server.1=127.0.0.1:1:2\nserver.2=127.0.0.1:3:4\n", "conf/zoo.cfg")
+        self.write("1\n", f"{OWN}/myid")
+        self.assertIn("ZOO_SERVERS is ignored", self.data_dir(**lists[0])[1])
+
+    def test_confluents_variable_for_a_key_that_zookeeper_ignores_is_treated_as_that_key(self):
+        port = harness.free_ports(1)
+        variables = {"ZOOKEEPER_CLIENT_PORT": str(port), "ZOOKEEPER_CLIENT_PORT_ADDRESS": "127.0.0.1", "ZOOKEEPER_ADMIN_ENABLE_SERVER": "false"}
+        node = self.launch([self.entrypoint], self.environment(**variables, ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME="sasl"))
+        self.wait_until_serving(node, port)
+        self.assertRegex(node.log.read_text(), "requireClientAuthScheme.*ZooKeeper ignores it too")
+        self.assertIn("SCHEME is ignored", self.data_dir(ZOO_MY_ID="1", ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME="sasl")[1])
+        self.assert_refused(self.dry_run(**variables, ZOOKEEPER_ENFORCE_AUTH_ENABLED="true"), "KAFKA_OPTS")
+
+    def test_each_mounted_file_has_an_effect_or_is_refused(self):
+        zoo_cfg = f"dataDir={self.dir / OWN}\nclientPort=2182\n"
+        script = 'JVMFLAGS="$JVMFLAGS -D%s"\n'
+        files = {"etc/troupe/node.conf": (f'[troupe]\ndata-dir = "{self.dir / OWN}"\ntick = 701ms\n', "tick = 701ms"),
+                 "conf/java.env": (script % "zookeeper.skipACL=yes", "skip-acl = true"),
+                 "opt/bitnami/zookeeper/conf/java.env": (script % "zookeeper.maxCnxns=77", "max-connections = 77"),
+                 **{name: (f"{zoo_cfg}tickTime={tick}\n", f"tick = {tick}ms") for tick, name in enumerate(
+                     ("conf/zoo.cfg", "opt/bitnami/zookeeper/conf/zoo.cfg", "conf/zoo.conf", "etc/kafka/zookeeper.properties"), 702)}}
+        drawn = [random.Random(seed).sample(sorted(files), 2) for seed in range(12)]
+        for names in [[name] for name in files] + drawn:
+            with self.subTest(names):
+                self.touch(*names)
+                for name in names:
+                    self.write(files[name][0], name)
+                self.mount(*(os.path.dirname(name) for name in names))
+                code, out, err = self.dry_run()
+                for name in set(names) - {"etc/troupe/node.conf"}:
+                    (self.dir / name).unlink()
+                if code != 0:
+                    self.assertIn("would be ignored", err)
+                    continue
+                is_configured_by_file = "tick = 70" in out
+                for name in names:
+                    self.assertTrue(files[name][1] in out or (is_configured_by_file and f"{name} is ignored" in err), name)
+
+    def test_each_line_of_java_env_has_an_effect_is_a_comment_or_is_refused(self):
+        flag = "-Dzookeeper.skipACL=yes"
+        for text in f"JVMFLAGS=-Xmx1g {flag}\nA=1", f"export JVMFLAGS=-Xmx1g {flag}", f'JVMFLAGS = "{flag}"', f"\ufeffJVMFLAGS={flag}", ". ./missing":
+            self.write(f"# A comment.\n{text}\n", "conf/java.env")
+            self.assert_refused(self.dry_run(ZOO_MY_ID="1"), "conf/java.env:2: this command has failed")
+        tokens = ["# A comment.\n", "SERVER_JVMFLAGS", "=", '"', "-Xmx1g ", flag, '"', "\n", "[ -f missing ] && . ./missing\n"]
+        for seed in range(16):
+            draw, slipped = random.Random(seed), list(tokens)
+            place = draw.randrange(1, 7)
+            if seed and draw.random() < 0.5 and tokens[place] != flag:
+                del slipped[place]
+            elif seed:
+                slipped.insert(place, draw.choice([" ", '"', "'", "( ", "\n", "x "]))
+            with self.subTest("".join(slipped)):
+                self.write("".join(slipped), "conf/java.env")
+                code, out, err = self.dry_run(ZOO_MY_ID="1")
+                self.assertTrue("skip-acl = true" in out or (seed and (code != 0 or "ignored" in err)), err)
+        self.write(f'JVM_FLAGS="{flag}"\n', "conf/java.env")
+        self.assertIn("-Dzookeeper.skipACL in /conf/java.env is ignored", self.data_dir(ZOO_MY_ID="1")[1])
 
     def test_a_zoo_cfg_that_is_mounted_for_bitnamis_image_is_used(self):
         self.mount("bitnami", "opt/bitnami/zookeeper/conf")
