@@ -1,6 +1,5 @@
 #include "cluster/members/server_line.hpp"
 
-#include <algorithm>
 #include <vector>
 
 #include "base/text.hpp"
@@ -24,9 +23,23 @@ std::vector<std::string> split_at_colons(const std::string& text) {
   return parts;
 }
 
-std::string without_blanks(std::string text) {
-  text.erase(std::remove_if(text.begin(), text.end(), [](char c) { return c == ' ' || c == '\t'; }), text.end());
-  return text;
+/// Blanks may stand around the fields. Returns nothing if one is within a field, where it would join two words.
+std::optional<std::string> without_blanks(const std::string& text) {
+  const auto is_separator = [](char c) { return c == ':' || c == ';' || c == '|'; };
+  std::string line;
+  bool follows_blank = false;
+  bool in_brackets = false;
+  for (const char c : text) {
+    if (c == ' ' || c == '\t') {
+      follows_blank = !line.empty();
+      continue;
+    }
+    if (follows_blank && (in_brackets || (!is_separator(c) && !is_separator(line.back())))) return std::nullopt;
+    follows_blank = false;
+    if (c == '[' || c == ']') in_brackets = c == '[';
+    line += c;
+  }
+  return line;
 }
 
 bool read_client(const std::string& text, std::optional<std::string>& host, std::uint16_t& port) {
@@ -41,7 +54,9 @@ bool read_client(const std::string& text, std::optional<std::string>& host, std:
 }  // namespace
 
 std::optional<server_line> parse_server_line(const std::string& text) {
-  const std::string line = without_blanks(text);
+  const auto compact = without_blanks(text);
+  if (!compact) return std::nullopt;
+  const std::string& line = *compact;
   const auto semicolon = line.find(';');
   const std::string for_peers = line.substr(0, semicolon);
   const auto bar = for_peers.find('|');

@@ -135,6 +135,17 @@ class Kerberos(ZooCfgTest):
                 self.assertIn(f"sasl: {identity}\nsuper: ", self.shell(hbase, "whoami", host="localhost")[1])
                 self.assertNotIn("super", self.as_ann("whoami")[1])
 
+    def test_the_shell_reads_the_switches_of_a_login_as_java_does(self):
+        self.start("")
+        jaas = self.jaas("Client", "hbase/h1.test")
+        jaas.write_text(jaas.read_text().replace("useKeyTab=true", "useKeyTab=TRUE"))
+        (self.dir / "zkCli").symlink_to(harness.EXECUTABLE)
+        for value, logs_in in ("True", True), ("FALSE", False), ("no", False):
+            with self.subTest(value):
+                done = subprocess.run([self.dir / "zkCli", "-server", f"localhost:{self.port}", "whoami"], capture_output=True, text=True,
+                                      env=dict(os.environ, CLIENT_JVMFLAGS=f"{JAAS_FLAG}{jaas} -Dzookeeper.sasl.client={value}"), timeout=120)
+                self.assertEqual((done.returncode, "hbase/h1.test" in done.stdout), (0, logs_in), done.stdout + done.stderr)
+
     def test_a_keytab_without_the_principal_stops_the_start(self):
         jaas = self.jaas("Server", "ann")
         jaas.write_text(jaas.read_text().replace('"ann@', '"zookeeper/localhost@'))

@@ -5,6 +5,7 @@
 #include "base/java_properties.hpp"
 #include "base/net/kerberos/environment.hpp"
 #include "base/plain_text.hpp"
+#include "base/text.hpp"
 #include "server/config/configuration_source.hpp"
 #include "tools/commands/commands.hpp"
 
@@ -23,7 +24,7 @@ void read_client_configuration(const std::string& file, system_properties& to) {
   const auto bytes = read_configuration_file(file);
   if (!bytes.error.empty()) throw std::runtime_error(bytes.error);
   for (const auto& one : java_properties(plain_text(bytes.text))) {
-    if (one.key == "zookeeper.client.secure" && one.value != "false")
+    if (one.key == "zookeeper.client.secure" && lower_case(one.value) != "false")
       throw std::runtime_error(file + ": zookeeper.client.secure is not supported: remove it, and use " +
                                "--tls-ca=FILE and --tls-certificate=FILE");
     to[one.key] = one.value;
@@ -37,7 +38,8 @@ void apply_jaas_login(const system_properties& properties, zkclient::sasl_login&
   };
   kerberos::use_configuration(value("java.security.krb5.conf", ""));
   const auto file = value("java.security.auth.login.config", "");
-  if (file.empty() || value("zookeeper.sasl.client", "true") == "false") return;
+  // Java takes "true" in any case for true, and every other value for false.
+  if (file.empty() || lower_case(value("zookeeper.sasl.client", "true")) != "true") return;
   const auto section = read_jaas(file, value("zookeeper.sasl.clientconfig", "Client"), properties);
   if (!section.uses_kerberos) {
     to.user = section.option("username");
@@ -48,7 +50,7 @@ void apply_jaas_login(const system_properties& properties, zkclient::sasl_login&
   login.service = value("zookeeper.server.principal", value("zookeeper.sasl.client.username", login.service));
   login.principal = section.option("principal");
   login.ticket_cache = section.option("ticketCache");
-  if (section.option("useKeyTab") == "true") login.keytab = section.option("keyTab");
+  if (lower_case(section.option("useKeyTab")) == "true") login.keytab = section.option("keyTab");
 }
 
 void require_jaas_login(const std::string& file, const zkclient::sasl_login& login) {

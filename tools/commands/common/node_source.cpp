@@ -13,6 +13,8 @@
 #include "base/text.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/pause.hpp"
+#include "server/config/configuration_source.hpp"
+#include "server/config/options_file.hpp"
 #include "server/config/service_paths.hpp"
 #include "server/node/container.hpp"
 #include "server/node/start_record.hpp"
@@ -47,11 +49,9 @@ std::vector<std::string> service_words(const std::string& text) {
 std::string service_options() {
   if (const char* options = std::getenv("TROUPE_OPTIONS")) return options;
   std::string options = "--config-file=/etc/troupe/node.conf";
-  std::ifstream defaults("/etc/default/troupe");
-  for (std::string line; std::getline(defaults, line);)
-    if (line.starts_with("TROUPE_OPTIONS=")) options = line.substr(line.find('=') + 1);
-  const bool is_quoted = options.starts_with('"') || options.starts_with('\'');
-  return is_quoted ? joined(service_words(options), " ") : options;
+  for (const auto& variable : service_variables(read_configuration_file(service_paths::options_file).text))
+    if (variable.name == "TROUPE_OPTIONS") options = variable.value;
+  return options;
 }
 
 /// Empty if the words name no file that this user can read.

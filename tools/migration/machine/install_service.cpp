@@ -5,11 +5,12 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <sstream>
+#include <ranges>
 
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/moving.hpp"
 #include "persistence/store/new_file.hpp"
+#include "server/config/options_file.hpp"
 #include "server/config/service_paths.hpp"
 #include "tools/migration/machine/move_files.hpp"
 #include "tools/migration/machine/records.hpp"
@@ -41,10 +42,9 @@ void write_service_file(const std::filesystem::path& file, const std::string& te
 void remove_service_options(gid_t group) {
   using std::filesystem::perms;
   const auto before = read_configuration_file(service_paths::options_file).text;
-  std::istringstream lines(before);
-  std::string text;
-  for (std::string line; std::getline(lines, line);)
-    if (!line.starts_with("TROUPE_OPTIONS=")) text += line + "\n";
+  auto text = before;
+  for (const auto& variable : service_variables(before) | std::views::reverse)
+    if (variable.name == "TROUPE_OPTIONS") text.erase(variable.begin, variable.size);
   if (text != before) {
     const auto permissions = std::filesystem::status(service_paths::options_file).permissions();
     write_service_file(service_paths::options_file, text, group, (permissions & perms::others_read) != perms::none);

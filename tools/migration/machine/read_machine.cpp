@@ -13,6 +13,7 @@
 #include "persistence/store/moving.hpp"
 #include "server/check/service_check.hpp"
 #include "server/config/credentials.hpp"
+#include "server/config/options_file.hpp"
 #include "server/config/secret_files.hpp"
 #include "server/config/service_paths.hpp"
 #include "tools/migration/machine/inspect_server.hpp"
@@ -77,15 +78,12 @@ zookeeper_server find_zookeeper(const std::filesystem::path& given, const std::o
 /// The node would read these variables of the service together with a zoo.cfg, but not with a node.conf.
 std::vector<std::string> definitions_of_service() {
   jvm_flags flags;
-  std::istringstream lines(read_configuration_file(service_paths::options_file).text);
-  for (std::string line; std::getline(lines, line);) {
-    const auto variable = line.substr(0, line.find('='));
-    if (variable.starts_with('#') || !(variable.ends_with("JVMFLAGS") || variable.ends_with("_OPTIONS")) ||
-        variable == "TROUPE_OPTIONS")
-      continue;
+  for (auto& variable : service_variables(read_configuration_file(service_paths::options_file).text)) {
+    const auto& name = variable.name;
+    if (!(name.ends_with("JVMFLAGS") || name.ends_with("_OPTIONS")) || name == "TROUPE_OPTIONS") continue;
     // systemd expands nothing in this file.
-    std::erase_if(line, [](char letter) { return letter == '"' || letter == '\''; });
-    for (const auto& word : words_of(line.substr(line.find('=') + 1))) flags.add_argument(word);
+    std::erase_if(variable.value, [](char letter) { return letter == '"' || letter == '\''; });
+    for (const auto& word : words_of(variable.value)) flags.add_argument(word);
   }
   std::vector<std::string> all;
   all.reserve(flags.properties.size());
@@ -97,7 +95,7 @@ std::vector<std::string> definitions_of_service() {
 std::filesystem::path present_dir_of_service(const packaged_service& service, const std::filesystem::path& beside) {
   if (service.record && !service.data_dir.empty()) return service.data_dir;
   // ZooKeeper's user can create this link, and must not choose a folder that root then gives to the service.
-  struct stat target {};
+  struct stat target{};
   const bool is_of_service = ::stat(beside.c_str(), &target) == 0 && target.st_uid == service.user.id;
   if (std::filesystem::is_symlink(beside) && (holds_node(beside) || is_of_service)) return without_links(beside);
   if (holds_node(beside)) return beside;
