@@ -25,8 +25,8 @@ std::int64_t preparation_time_ms(const log_record& record) {
 
 bool is_revalidation(const commit::forwarded_request& request) {
   if (request.op != zk::op::create_session) return false;
-  jute::reader body(request.body);
-  return commit::session_request{body.i64(), body.i32(), body.boolean()}.reattach;
+  const auto wanted = commit::decode_session_request(request.body);
+  return wanted && wanted->reattach;
 }
 
 }  // namespace

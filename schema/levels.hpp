@@ -38,6 +38,10 @@ struct level_row {
 inline constexpr level_row level_table[] = {
     {"Hello.release", base_level},
     {"Transaction.previousZxid", 10},
+    // Secret session passwords.
+    {"OpenSession.secret", 10},
+    {"StateSession.secret", 10},
+    {"StateSession.secretIsWaived", 10},
 };
 
 /// For the log of a node that can't take part any more.

@@ -99,6 +99,7 @@ struct SetAcl {
 struct OpenSession {
   session @0 :Int64;
   timeoutMs @1 :Int32;
+  secret @2 :Data;         # the password, 16 bytes (cluster/session/password.hpp); null: the session has ZooKeeper's
 }
 
 # ---- checkpoint
@@ -125,6 +126,8 @@ struct StateSession {
   # Key: the session id.
   timeoutMs @0 :Int32;
   ended @1 :Bool;          # and still has orphans; the row goes with the last of them
+  secret @2 :Data;         # as in OpenSession
+  secretIsWaived @3 :Bool; # a hold of `troupe migrate back` has begun since, so ZooKeeper's password fits too
 }
 
 struct StateMeta {

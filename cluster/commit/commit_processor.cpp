@@ -96,7 +96,7 @@ struct commit_processor::impl {
   read_barrier barrier{config, service, connections, writes};
   proposal_wait proposals{connections, preparer.budget};
   throttle tenants{config, clock, state, connections, sessions, meters, preparer.budget};
-  way_back returning{service, state, connections, authentication, reads, writes};
+  way_back returning{service, clock, state, connections, authentication, reads, writes};
   withdrawal_guard withdrawals{config.deployed, service, clock, state, connections, writes};
   request_router router{
       service,
@@ -344,7 +344,10 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
     look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
     const bool was_held = parts.state.hold().has_value();
     parts.applier.apply(record, fx);
-    if (was_held) parts.returning.on_applied(fx);
+    if (was_held)
+      parts.returning.on_applied(fx);
+    else if (parts.state.hold())
+      parts.returning.on_hold_begun(fx);
   }
   parts.withdrawals.on_tree_changed(fx);
   parts.proposals.release_up_to(parts.state.zxid());

@@ -82,6 +82,8 @@ struct connection {
   // ---- session
   session_id session = 0;
   bool sent_read_only_flag = false;  ///< its ConnectRequest had the trailing byte
+  /// What a reattaching client has sent. It is checked again after the leader's answer, when this node knows the session.
+  std::string offered_password;
   bool has_local_session = false;
   std::uint64_t upgrade_request = 0;  ///< queue number of the request that made its local session global
   std::uint64_t touch_round = 0;      ///< of the session table, when the client last sent anything

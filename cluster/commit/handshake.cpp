@@ -1,7 +1,5 @@
 #include "cluster/commit/handshake.hpp"
 
-#include "cluster/session/password.hpp"
-
 namespace troupe::commit {
 
 std::optional<connect_request> decode_connect(std::string_view frame, bool of_actor_client) {
@@ -12,10 +10,8 @@ std::optional<connect_request> decode_connect(std::string_view frame, bool of_ac
   return c;
 }
 
-void write_connect_response(jute::writer& w, session_id session, std::int32_t timeout_ms, bool with_read_only,
-                            bool read_only) {
-  std::array<char, 16> password{};
-  if (session) password = session::password_of(session);
+void write_connect_response(jute::writer& w, session_id session, const session::password_bytes& password,
+                            std::int32_t timeout_ms, bool with_read_only, bool read_only) {
   zk::write(w, zk::connect_response{.timeout_ms = session ? timeout_ms : 0,
                                     .session = session,
                                     .password = {password.data(), password.size()},

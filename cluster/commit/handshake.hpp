@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "cluster/session/password.hpp"
 #include "schema/zookeeper_records.hpp"
 
 namespace troupe::commit {
@@ -18,7 +19,7 @@ std::optional<connect_request> decode_connect(std::string_view frame, bool of_ac
 
 /// A whole ConnectResponse without the frame's length. The readOnly byte goes only to those who sent theirs
 /// (ZOOKEEPER-4814). Session 0 = refused: timeout 0 and a password of zeros.
-void write_connect_response(jute::writer&, session_id, std::int32_t timeout_ms, bool with_read_only,
-                            bool read_only = false);
+void write_connect_response(jute::writer&, session_id, const session::password_bytes&, std::int32_t timeout_ms,
+                            bool with_read_only, bool read_only = false);
 
 }  // namespace troupe::commit

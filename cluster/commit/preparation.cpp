@@ -10,6 +10,7 @@
 #include "cluster/commit/operation_table.hpp"
 #include "cluster/commit/way_back_order.hpp"
 #include "cluster/commit/withdrawal_request.hpp"
+#include "cluster/session/password.hpp"
 
 namespace troupe::commit {
 
@@ -33,8 +34,21 @@ std::string encode(const session_request& request) {
   jute::writer record(out);
   record.i64(request.session);
   record.i32(request.timeout_ms);
+  if (!request.secret.empty()) record.buffer(request.secret);
   record.boolean(request.reattach);
   return out;
+}
+
+std::optional<session_request> decode_session_request(std::string_view body) {
+  jute::reader in(body);
+  session_request request{in.i64(), in.i32()};
+  if (in.ok() && in.rest().size() > 1) {
+    request.secret = in.buffer();
+    if (request.secret.size() != sizeof(session::password_bytes)) return {};
+  }
+  request.reattach = in.boolean();
+  if (!in.done()) return {};
+  return request;
 }
 
 void preparation::start(const tree::database& db) {
@@ -172,9 +186,8 @@ void preparation::sync(const request_view& request, std::vector<prepared>& out) 
 }
 
 void preparation::session(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
-  jute::reader body(request.body);
-  session_request wanted{body.i64(), body.i32(), body.boolean()};
-  if (!body.done() || wanted.session == 0) return answer(request, err::marshalling_error, out);
+  const auto wanted = decode_session_request(request.body).value_or(session_request{});
+  if (wanted.session == 0) return answer(request, err::marshalling_error, out);
   if (wanted.reattach) {
     auto alive = pending_.session_alive(wanted.session);
     if (alive) owners_[wanted.session] = request.origin;
@@ -183,8 +196,13 @@ void preparation::session(const request_view& request, std::int64_t now_ms, std:
   if (pending_.session_alive(wanted.session)) return answer(request, err::session_expired, out);  // its id is taken
   pending_.begin();
   pending_.open_session(wanted.session);
-  txn_.changes.push_back(
-      {change_draft::kind::open_session, zk::op::create_session, {}, {}, {}, wanted.session, wanted.timeout_ms});
+  txn_.changes.push_back({change_draft::kind::open_session,
+                          zk::op::create_session,
+                          {},
+                          wanted.secret,
+                          {},
+                          wanted.session,
+                          wanted.timeout_ms});
   propose(request, now_ms, true, out);
   owners_[wanted.session] = request.origin;
 }

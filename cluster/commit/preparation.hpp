@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -66,9 +67,12 @@ request_view view_of(node_id origin, const forwarded_request&);
 struct session_request {
   session_id session = 0;
   std::int32_t timeout_ms = 0;
-  bool reattach = false;
+  bool reattach = false;      ///< always the last byte
+  std::string_view secret{};  ///< the password of a new session, from feature level 10 on; empty: ZooKeeper's
 };
 std::string encode(const session_request&);
+/// Nothing if it is ill-formed. The secret points into the body.
+std::optional<session_request> decode_session_request(std::string_view body);
 
 class preparation {
  public:

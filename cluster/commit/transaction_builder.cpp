@@ -57,6 +57,7 @@ void fill(wire::Change::Builder to, const change_draft& draft) {
       auto fields = to.initOpenSession();
       fields.setSession(draft.session);
       fields.setTimeoutMs(draft.number);
+      if (!draft.data.empty()) fields.setSecret(as_data(draft.data));
       break;
     }
     case kind::close_session:
@@ -71,8 +72,11 @@ void fill(wire::Change::Builder to, const change_draft& draft) {
 
 }  // namespace
 
-/// No change needs more than `base_level` yet, and a leader has raised the level that far before it prepares any.
-level_t level_of(const change_draft&) { return first_level; }
+/// A leader has raised the level to `base_level` before it prepares any change.
+level_t level_of(const change_draft& change) {
+  const bool has_secret = change.what == change_draft::kind::open_session && !change.data.empty();
+  return has_secret ? level_since("OpenSession.secret") : first_level;
+}
 
 transaction_builder::transaction_builder(std::size_t max_acl_bytes)
     : acl_room(max_acl_bytes), max_acl_bytes_(max_acl_bytes), scratch_(scratch_words) {}

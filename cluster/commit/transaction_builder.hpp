@@ -21,9 +21,9 @@ struct change_draft {
   enum class kind : std::uint8_t { check, create, del, set_data, set_acl, open_session, close_session, raise_level };
   kind what = kind::check;
   zk::op op = zk::op::check;
-  std::string_view path, data;
-  std::string acl;         ///< canonical; empty = open to all
-  session_id session = 0;  ///< create: ephemeral owner; open and close: the session
+  std::string_view path, data;  ///< open: `data` is the secret password, or empty
+  std::string acl;              ///< canonical; empty = open to all
+  session_id session = 0;       ///< create: ephemeral owner; open and close: the session
   std::int32_t number =
       0;  ///< create: parentCreates; set_data, set_acl: the new version; open: timeout; raise: the level
   tree::acl_ref acl_before{};          ///< del, set_data: the znode's ACL before it

@@ -40,6 +40,7 @@ std::string encode(const way_back_answer& answer) {
   out.boolean(answer.is_last_page);
   out.boolean(true);  // Unused, but release 0.11.0 reads the fields by position.
   out.numbers(answer.data_bytes, answer.ttl_znodes);
+  if (answer.secret_sessions != 0) out.numbers(answer.secret_sessions, answer.reconnected, answer.reconnect_ms);
   return bytes;
 }
 
@@ -65,6 +66,11 @@ std::optional<way_back_answer> decode_way_back_answer(std::string_view bytes) {
   answer.data_bytes = static_cast<std::uint64_t>(in.i64());
   // Release 0.11.0 leaves it out of a refusal.
   if (in.ok() && !in.at_end()) answer.ttl_znodes = static_cast<std::uint64_t>(in.i64());
+  if (in.ok() && !in.at_end()) {
+    answer.secret_sessions = static_cast<std::uint64_t>(in.i64());
+    answer.reconnected = static_cast<std::uint64_t>(in.i64());
+    answer.reconnect_ms = in.i64();
+  }
   if (!in.ok()) return {};
   return answer;
 }

@@ -48,6 +48,11 @@ struct way_back_answer {
   bool is_last_page = false;
   std::uint64_t data_bytes = 0;  ///< of all paths and values
   std::uint64_t ttl_znodes = 0;
+
+  // ---- only for `status` during a hold
+  std::uint64_t secret_sessions = 0;  ///< of the ensemble: those that began with a secret password
+  std::uint64_t reconnected = 0;  ///< those of them that have got ZooKeeper's password, and are connected to this node
+  std::int64_t reconnect_ms = 0;  ///< until the hold is older than the timeouts of all those sessions
 };
 
 /// All are the bodies of frames, without the length in front.

@@ -7,9 +7,11 @@
 /// Memory: one piece per znode (header, name and data together), a global open-addressing index by path hash,
 /// per-parent child slots, interned ACLs.
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -108,6 +110,9 @@ class database {
 
   struct session_info {
     std::int32_t timeout_ms = 0;
+    /// The password, unless the session has only ZooKeeper's (cluster/session/password.hpp). Never print it.
+    std::optional<std::array<char, 16>> secret{};
+    bool secret_is_waived = false;  ///< a hold has begun during the session, so ZooKeeper's password fits too
   };
   const session_info* find_session(session_id) const;
   void for_each_session(const std::function<void(session_id, const session_info&)>&) const;

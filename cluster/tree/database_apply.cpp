@@ -3,6 +3,7 @@
 #include "base/hex.hpp"
 #include "base/work.hpp"
 #include "cluster/tree/database_impl.hpp"
+#include "cluster/tree/hold.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/expiring.hpp"
 #include "schema/flat_message.hpp"
@@ -176,12 +177,22 @@ void database::impl::open_session(wire::OpenSession::Reader r, applied_change& o
     // Closed and opened again between two checkpoints: the checkpoint still has the former one.
     s.saved = changed_sessions.contains(id);
   }
-  s.info.timeout_ms = r.getTimeoutMs();
+  s.info = {.timeout_ms = r.getTimeoutMs()};
+  if (!s.set_secret(view(r.getSecret()))) throw diverged("a session's password that does not have 16 bytes");
   changed_sessions.insert(id);
 
   out.what = applied_change::kind::session_opened;
   out.session = id;
   out.timeout_ms = s.info.timeout_ms;
+}
+
+/// This outlasts a cancel of the hold, because a client that has got ZooKeeper's password has forgotten its secret.
+void database::impl::waive_secrets() {
+  for (auto& [id, s] : sessions) {
+    if (!s.open || !s.info.secret) continue;
+    s.info.secret_is_waived = true;
+    changed_sessions.insert(id);
+  }
 }
 
 void database::impl::close_session(session_id id, bool leaves_orphans, applied_change& out) {
@@ -255,6 +266,7 @@ void database::apply(zxid_t zxid, wire::Transaction::Reader txn, std::vector<app
           break;
         case wire::Change::CREATE:
           impl_->create(done.path, zxid, time_ms, change.getCreate(), done);
+          if (done.path == hold_path) impl_->waive_secrets();
           break;
         case wire::Change::DELETE:
           impl_->remove(done.path, zxid, done);

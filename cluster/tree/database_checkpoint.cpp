@@ -27,6 +27,8 @@ std::string flat_session(const session_record& s) {
   auto row = message.initRoot<wire::StateSession>();
   row.setTimeoutMs(s.info.timeout_ms);
   row.setEnded(!s.open);
+  if (const auto& secret = s.info.secret) row.setSecret(as_data(std::string_view(secret->data(), secret->size())));
+  row.setSecretIsWaived(s.info.secret_is_waived);
   return flat(message);
 }
 

@@ -26,6 +26,15 @@ namespace troupe::tree {
 struct znode_fields;
 
 struct session_record {
+  /// Empty bytes mean no secret. Returns false if their number is wrong.
+  bool set_secret(std::string_view bytes) {
+    info.secret.reset();
+    if (bytes.empty()) return true;
+    auto& secret = info.secret.emplace();
+    bytes.copy(secret.data(), secret.size());
+    return bytes.size() == secret.size();
+  }
+
   session_id id = 0;
   database::session_info info;
   std::vector<znode*> ephemerals;  ///< in no order; each knows its slot
@@ -119,6 +128,7 @@ struct database::impl {
   void set_data(std::string_view path, zxid_t, std::int64_t time_ms, wire::SetData::Reader, applied_change&);
   void set_acl(std::string_view path, wire::SetAcl::Reader, applied_change&);
   void open_session(wire::OpenSession::Reader, applied_change&);
+  void waive_secrets();
   void close_session(session_id, bool leaves_orphans, applied_change&);
   void forget_session(session_id);
   void raise_level(level_t);

@@ -136,6 +136,9 @@ void database::impl::load_session(session_id id, wire::StateSession::Reader r) {
   s.open = !r.getEnded();
   if (!s.open) ended.insert(id);
   s.info.timeout_ms = r.getTimeoutMs();
+  if (!s.set_secret(wire::view(r.getSecret())))
+    throw std::runtime_error("the session's password does not have 16 bytes");
+  s.info.secret_is_waived = r.getSecretIsWaived();
 }
 
 epoch_chain epochs_in_row(std::string_view value, zxid_t checkpoint) {

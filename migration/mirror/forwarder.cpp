@@ -95,7 +95,7 @@ zk::err forwarder::send(const commit::forwarded_request& request, std::span<cons
 
 zk::err forwarder::send_session_request(const commit::forwarded_request& request, const tree::database& db,
                                         std::string& out) {
-  jute::reader body(request.body);  // commit::session_request
+  jute::reader body(request.body);  // commit::session_request, without a secret at the feature level of a mirror
   const auto session = body.i64();
   const auto timeout_ms = body.i32();
   const bool reattaches = body.boolean();

@@ -1,6 +1,8 @@
 #include "migration/operations/way_back.hpp"
 
 #include <algorithm>
+#include <format>
+#include <set>
 
 #include "base/hex.hpp"
 #include "base/text.hpp"
@@ -221,6 +223,44 @@ tree::hold way_back::hold(const std::string& servers) {
       if (now.hold && (now.hold->run == run_ || now.hold->has_returned)) return *now.hold;
       options_.clock.pause(commit_time);
     }
+  }
+}
+
+std::uint64_t way_back::count_reconnected(const tree::hold& held) {
+  const auto addresses = env_.node_addresses();
+  std::uint64_t count = 0;
+  for (const auto& address : std::set<std::string>(addresses.begin(), addresses.end())) {
+    try {
+      if (!find_successor(address).empty()) continue;
+      const auto now = env_.ask_node(address, {});
+      if (now.has_leader && now.hold && now.hold->began == held.began) count += now.reconnected;
+    } catch (const unreachable&) {
+      continue;  // Its clients count as missing.
+    }
+  }
+  return count;
+}
+
+void way_back::await_reconnects(const tree::hold& held) {
+  waiting wait(options_);
+  auto now = ask({}, wait, hold_may_remain);
+  for (; now.zxid < held.began; now = ask({}, wait, hold_may_remain))
+    wait.because("the node has not applied the hold yet", hold_may_remain);
+  require_same_hold(now, held);
+  if (now.reconnect_ms <= 0) return;
+  const std::chrono::milliseconds limit(now.reconnect_ms);
+  const auto deadline = options_.clock.now() + limit;
+  options_.report(
+      std::format("Waiting up to {} s for the clients to reconnect, which gives them ZooKeeper's passwords.",
+                  std::chrono::ceil<std::chrono::seconds>(limit).count()));
+  for (auto count = count_reconnected(held); count < now.secret_sessions; count = count_reconnected(held)) {
+    if (options_.clock.now() >= deadline)
+      return options_.report(
+          std::format("Warning: after their session timeout, {} of {} sessions are not connected to a node that this "
+                      "command reaches. "
+                      "ZooKeeper will not accept a session whose client has not reconnected during the hold.",
+                      now.secret_sessions - count, now.secret_sessions));
+    options_.clock.pause(std::chrono::milliseconds(250));
   }
 }
 

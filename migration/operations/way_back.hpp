@@ -75,6 +75,8 @@ class way_back {
   /// Begins the hold, or takes it over from an earlier run. Only its result proves that the hold is in force: the surveyed node may
   /// lag, and a cancel may be in flight.
   tree::hold hold(const std::string& servers);
+  /// Waits until the clients with secret session passwords have got ZooKeeper's, for at most their session timeout.
+  void await_reconnects(const tree::hold&);
   /// The held state, for zookeeper::write_snapshot.
   std::vector<std::string> read_pages(const tree::hold&);
   /// Makes sure that the site has the export of this hold.
@@ -97,6 +99,7 @@ class way_back {
   /// Says where ZooKeeper serves in the place of that node. Empty if it does not.
   std::string find_successor(const std::string& address);
   void report_silent_nodes();
+  std::uint64_t count_reconnected(const tree::hold&);
   bool answers_as_node(const std::string& address, std::string& problem);
   bool is_assumed_stopped(const std::string& address) const;
   probed_servers probe_servers(const std::string& servers);

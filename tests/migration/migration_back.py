@@ -104,11 +104,11 @@ class WayBack(RunbookCase):
         self.assertEqual(holders.owners(), owners)
         self.passed = True
 
-    def start_without_mirror(self):
+    def start_without_mirror(self, settings=None):
         """ZooKeeper is one server, which does not run yet."""
         self.zookeeper = ZooKeeperEnsemble(size=1)
         self.addCleanup(lambda: self.zookeeper.close(failed=not self.passed))
-        self.troupe = MirrorNodes(self.zookeeper)
+        self.troupe = MirrorNodes(self.zookeeper, settings)
         self.addCleanup(lambda: self.troupe.close(failed=not self.passed))
         for node in self.troupe.nodes:
             self.troupe.configure(node, {"mirror": None})
@@ -198,6 +198,27 @@ class WayBack(RunbookCase):
                 self.assertEqual(connection.recv(1), b"")
         tls = f"--zookeeper-tls-ca={certificate}", f"--zookeeper-tls-certificate={both}"
         self.assertIn("the nodes have released their clients", self.troupe.migrate("back", *tls))
+        self.passed = True
+
+    def test_a_session_with_a_secret_password_keeps_its_lock_at_zookeeper(self):
+        client = self.start_without_mirror({"enforce-auth-schemes": '["digest"]'})
+        client.add_auth("digest", "ann:secret")
+        client.stop()  # This session may have begun below level 10.
+        for node in self.troupe.nodes:
+            self.troupe.wait_for_metric(node, "ensemble_level", equal=10)
+        client.start()  # kazoo repeats the login.
+        client.create("/lock", ephemeral=True)
+        session, secret = client.client_id
+        output = self.troupe.migrate("back", "--zookeeper=" + self.zookeeper.connect, f"--into={self.dir}/export", "--yes", "--no-wait")
+        self.assertIn("to reconnect", output)
+        self.assertNotIn("Warning", output)
+        client.retry(client.exists, "/lock")
+        self.assertNotEqual(client.client_id[1], secret)
+        self.start_zookeeper_on("export")
+        wait_for_finding("--server=" + self.troupe.connect, "returned-to-zookeeper")
+        client.set_hosts(self.zookeeper.connect)
+        self.assertEqual(client.retry(client.set, "/lock", b"").ephemeralOwner, session)
+        self.assertEqual(client.client_id[0], session)
         self.passed = True
 
     def test_the_offline_export_takes_the_newest_directory_and_refuses_a_minority(self):

@@ -1,6 +1,7 @@
 #include "cluster/commit/clients/session_opener.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -20,6 +21,10 @@ bool request_creates_ephemeral(zk::op op, std::string_view body) {
   operation single;
   jute::reader record(body);
   return decode(op, record, single) && creates_ephemeral(single);
+}
+
+std::string_view bytes_of_secret(const session::optional_secret& secret) {
+  return secret ? std::string_view(secret->data(), secret->size()) : std::string_view();
 }
 
 }  // namespace
@@ -71,10 +76,7 @@ void session_opener::on_connect_request(connection& client, std::string_view fra
     if (reattaches) return refuse(client, fx);
   }
   if (reattaches) {
-    if (!may_resume && session::password_fits(request->session, request->password))
-      fx.log.push_back("refused to resume session " + to_hex(request->session) + " for the client at " +
-                       client.creds->front().name + ": the session was opened with a certificate of another identity");
-    if (!may_resume) return refuse(client, fx);
+    if (!may_resume) return refuse_to_resume(client, *request, fx);
     if (auto* former = connections_.find_by_session(request->session)) connections_.close(*former, fx);
   }
   const auto timeout_ms =
@@ -82,7 +84,36 @@ void session_opener::on_connect_request(connection& client, std::string_view fra
   if (connect_without_leader(client, *request, timeout_ms, fx)) return;
   client.phase = connection::state::connecting;
   client.session = reattaches ? request->session : sessions_.next_id(client);
-  submit(client, {client.session, timeout_ms, reattaches}, fx);
+  if (reattaches) client.offered_password = request->password;
+  const auto secret = reattaches ? session::optional_secret() : sessions_.new_secret(client.session);
+  submit(client, {client.session, timeout_ms, reattaches, bytes_of_secret(secret)}, fx);
+}
+
+void session_opener::refuse_to_resume(connection& client, const connect_request& request, effects& fx) {
+  const auto log = [&](std::string_view reason) {
+    fx.log.push_back(std::format("refused to resume session {} for the client at {}: {}", to_hex(request.session),
+                                 client.creds->front().name, reason));
+  };
+  if (sessions_.has_password(request.session, request.password)) {
+    log("the session was opened with a certificate of another identity");
+  } else if (session::password_fits(request.session, request.password)) {
+    // The owner may have that password from a node that has applied a hold before this one, so it must be able to try again.
+    log("the session has a secret password, but the client sent the one that follows from the session's id");
+    return connections_.close(client, fx);
+  }
+  refuse(client, fx);
+}
+
+bool session_opener::on_leaders_answer(connection& client, zk::err error, effects& fx) {
+  // The session may have been closed while the request was in flight.
+  const auto* known = error == zk::err::ok ? replica_.db().find_session(client.session) : nullptr;
+  const auto offered = std::exchange(client.offered_password, {});
+  if (known == nullptr || (!offered.empty() && !sessions_.has_password(client.session, offered))) {
+    refuse(client, fx);
+    return false;
+  }
+  accept(client, client.session, known->timeout_ms, fx);
+  return true;
 }
 
 bool session_opener::connect_without_leader(connection& client, const connect_request& request, std::int32_t timeout_ms,
@@ -124,13 +155,14 @@ void session_opener::accept(connection& client, session_id session, std::int32_t
   client.phase = connection::state::open;
   sessions_.touch(client);
   connections_.send(client, after_reply::keep_open, fx, [&](jute::writer& out) {
-    write_connect_response(out, session, timeout_ms, client.sent_read_only_flag, service_.read_only);
+    write_connect_response(out, session, sessions_.password_for_client(session), timeout_ms, client.sent_read_only_flag,
+                           service_.read_only);
   });
 }
 
 void session_opener::refuse(connection& client, effects& fx) {
   connections_.send(client, after_reply::close, fx,
-                    [&](jute::writer& out) { write_connect_response(out, 0, 0, client.sent_read_only_flag); });
+                    [&](jute::writer& out) { write_connect_response(out, 0, {}, 0, client.sent_read_only_flag); });
 }
 
 session_opener::upgrade_result session_opener::upgrade_if_needed(connection& client, zk::op op, std::string_view body,
@@ -139,11 +171,12 @@ session_opener::upgrade_result session_opener::upgrade_if_needed(connection& cli
   if (!is_call && !request_creates_ephemeral(op, body)) return upgrade_result::proceed;
   if (!settings_.upgrades_local_sessions) return is_call ? upgrade_result::proceed : upgrade_result::forbidden;
   const auto timeout_ms = sessions_.local_timeout_ms(client.session);
+  const auto secret = sessions_.local_secret(client.session);
   sessions_.erase_local(client.session);
   client.has_local_session = false;
   client.touch_round = 0;  // What the client sent in this round renewed only the local session.
   client.upgrade_request = client.queue.front_number() + client.queue.size();
-  const bool is_open = submit(client, {client.session, timeout_ms, false}, fx);
+  const bool is_open = submit(client, {client.session, timeout_ms, false, bytes_of_secret(secret)}, fx);
   return is_open ? upgrade_result::proceed : upgrade_result::connection_closed;
 }
 

@@ -25,17 +25,20 @@ class session_opener {
 
   void on_members(const zab::membership&);
 
-  /// Answers at once, or asks the leader. In that case `accept` or `refuse` follows when the outcome is known.
+  /// Answers at once, or asks the leader. In that case `on_leaders_answer` follows.
   void on_connect_request(connection&, std::string_view frame, effects&);
-  void accept(connection&, session_id, std::int32_t timeout_ms, effects&);
-  /// Reports the session as expired, and closes the connection.
-  void refuse(connection&, effects&);
+  /// Sends the ConnectResponse. Returns false if the connection is refused, and so closed.
+  bool on_leaders_answer(connection&, zk::err, effects&);
 
   enum class upgrade_result { proceed, forbidden, connection_closed };
   /// Before a write of a local session: makes the session global if the write may create an ephemeral znode.
   upgrade_result upgrade_if_needed(connection&, zk::op, std::string_view body, effects&);
 
  private:
+  void accept(connection&, session_id, std::int32_t timeout_ms, effects&);
+  /// Reports the session as expired, and closes the connection.
+  void refuse(connection&, effects&);
+  void refuse_to_resume(connection&, const connect_request&, effects&);
   bool may_be_pending(zxid_t) const;
   /// False if the leader must be asked.
   bool connect_without_leader(connection&, const connect_request&, std::int32_t timeout_ms, effects&);

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/session/password.hpp"
-
 namespace troupe::commit {
 
 namespace {
@@ -36,8 +34,28 @@ session_id session_table::next_id(const connection& client) {
   }
 }
 
+session::optional_secret session_table::new_secret(session_id id) const {
+  if (settings_.admits_anonymous() || replica_.db().level() < level_since("OpenSession.secret")) return {};
+  return session::secret_of(id, settings_.nonce_secret);
+}
+
+session::password_bytes session_table::password_for_client(session_id id) const {
+  const auto of_zookeeper = session::password_of(id);
+  if (is_local(id)) return local_secret(id).value_or(of_zookeeper);
+  const auto* global = replica_.db().find_session(id);
+  return global != nullptr && !global->secret_is_waived ? global->secret.value_or(of_zookeeper) : of_zookeeper;
+}
+
+bool session_table::has_password(session_id id, std::string_view password) const {
+  const auto* global = replica_.db().find_session(id);
+  if (global == nullptr && !is_local(id)) return session::may_be_password(id, password);
+  // A client may have missed the connect response with ZooKeeper's password, so a waived secret still fits.
+  if (global != nullptr && global->secret && session::secret_fits(*global->secret, password)) return true;
+  return session::secret_fits(password_for_client(id), password);
+}
+
 bool session_table::may_resume(const connection& client, session_id id, std::string_view password) const {
-  return session::password_fits(id, password) &&
+  return has_password(id, password) &&
          (!settings_.binds_sessions || session::admits_identity(id, certificate_identity(client)));
 }
 
@@ -60,7 +78,8 @@ std::vector<session_id> session_table::take_touched() {
 }
 
 void session_table::put_local(session_id session, std::int32_t timeout_ms) {
-  local_[session] = {timeout_ms, clock_.uptime_ms()};
+  const auto secret = is_local(session) ? local_secret(session) : new_secret(session);
+  local_[session] = {timeout_ms, clock_.uptime_ms(), secret};
 }
 
 void session_table::expire_local(effects& fx) {

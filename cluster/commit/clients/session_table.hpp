@@ -12,6 +12,7 @@
 #include "cluster/commit/clients/connection_table.hpp"
 #include "cluster/commit/pipeline/node_clock.hpp"
 #include "cluster/commit/pipeline/replica.hpp"
+#include "cluster/session/password.hpp"
 
 namespace troupe::commit {
 
@@ -21,6 +22,12 @@ class session_table {
 
   /// The id for a new session of this connection.
   session_id next_id(const connection&);
+  /// The secret password for a new session with this id.
+  session::optional_secret new_secret(session_id) const;
+  /// What a connect response gives the client of a session that this node knows.
+  session::password_bytes password_for_client(session_id) const;
+  /// If this node does not know the session yet, true means only that the password may be right.
+  bool has_password(session_id, std::string_view password) const;
   /// Whether the connection may take the session over: it has the password, and the identity to which the session is bound.
   bool may_resume(const connection&, session_id, std::string_view password) const;
   /// The minimum timeout while the session is being opened.
@@ -41,10 +48,11 @@ class session_table {
 
   bool is_local(session_id session) const { return local_.contains(session); }
   std::size_t local_count() const { return local_.size(); }
-  /// Opens a local session, or renews one with another timeout.
+  /// Opens a local session, or renews one with another timeout. A renewed session keeps its password.
   void put_local(session_id, std::int32_t timeout_ms);
   void erase_local(session_id session) { local_.erase(session); }
   std::int32_t local_timeout_ms(session_id session) const { return local_.at(session).timeout_ms; }
+  session::optional_secret local_secret(session_id id) const { return local_.at(id).secret; }
   /// Ends the local sessions that were silent for longer than their timeout, and closes their connections.
   void expire_local(effects&);
 
@@ -52,6 +60,7 @@ class session_table {
   struct local_session {
     std::int32_t timeout_ms = 0;
     std::int64_t last_heard_ms = 0;  ///< uptime
+    session::optional_secret secret{};
   };
 
   void touch_first_in_round(connection&);

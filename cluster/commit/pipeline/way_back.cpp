@@ -31,6 +31,7 @@ bool way_back::take_order(connection& client, std::string_view frame, effects& f
     answer = {{}, has_own_leader(), db.level(), db.zxid(), db.node_count(), db.session_count(), replica_.hold()};
     answer.data_bytes = db.data_size();
     answer.ttl_znodes = db.ttl_count();
+    if (order->what == way_back_order::kind::status && answer.hold) add_reconnects(answer);
     if (order->what == way_back_order::kind::page)
       add_page(*order, answer);
     else if (order->what != way_back_order::kind::status)
@@ -56,6 +57,29 @@ void way_back::add_page(const way_back_order& order, way_back_answer& answer) {
   if (exporting_run_ != order.run || pages_.pages_made() != order.page) return;
   answer.page = pages_.next(replica_.db(), page_bytes);
   answer.is_last_page = pages_.at_end();
+}
+
+std::vector<conn_id> way_back::connections_with_secret() const {
+  return connections_.ids_where([&](const connection& client) {
+    const auto* known = client.phase == connection::state::open ? replica_.db().find_session(client.session) : nullptr;
+    return known != nullptr && known->secret.has_value();
+  });
+}
+
+void way_back::on_hold_begun(effects& fx) {
+  hold_begun_ms_ = clock_.uptime_ms();
+  for (const auto id : connections_with_secret()) connections_.close(*connections_.find(id), fx);
+}
+
+void way_back::add_reconnects(way_back_answer& answer) const {
+  const auto held_ms = clock_.uptime_ms() - hold_begun_ms_;
+  replica_.db().for_each_session([&](session_id, const tree::database::session_info& info) {
+    if (!info.secret) return;
+    ++answer.secret_sessions;
+    answer.reconnect_ms = std::max<std::int64_t>(answer.reconnect_ms, info.timeout_ms - held_ms);
+  });
+  // No such connection is older than the hold.
+  answer.reconnected = connections_with_secret().size();
 }
 
 bool way_back::delays(connection& client, std::string_view frame, effects& fx) {

@@ -5,8 +5,10 @@
 /// A write waits among the deferred frames of its connection, so pings overtake it, and it is dropped with the connection.
 
 #include <string_view>
+#include <vector>
 
 #include "cluster/commit/clients/authenticator.hpp"
+#include "cluster/commit/pipeline/node_clock.hpp"
 #include "cluster/commit/pipeline/write_submitter.hpp"
 #include "cluster/commit/reads/read_service.hpp"
 #include "cluster/commit/way_back_order.hpp"
@@ -16,9 +18,10 @@ namespace troupe::commit {
 
 class way_back {
  public:
-  way_back(const service_state& service, const replica& state, connection_table& connections,
+  way_back(const service_state& service, const node_clock& clock, const replica& state, connection_table& connections,
            authenticator& authentication, read_service& reads, write_submitter& writes)
       : service_(service),
+        clock_(clock),
         replica_(state),
         connections_(connections),
         authentication_(authentication),
@@ -35,6 +38,8 @@ class way_back {
   /// Whether a server that speaks only TLS listens at one of ZooKeeper's addresses. The node cannot ask such a server whether it
   /// serves the export. It may do so and expire sessions, so no client may stay here and believe that it holds a lock.
   void on_tls_successor(zxid_t hold, bool listens, effects&);
+  /// Disconnects the clients that have a secret password, which ZooKeeper would refuse. They get ZooKeeper's when they reconnect.
+  void on_hold_begun(effects&);
   /// Call it after each transaction that was applied during a hold.
   void on_applied(effects&);
 
@@ -42,8 +47,11 @@ class way_back {
   bool has_own_leader() const { return service_.current_role != role::looking && !service_.mirrors; }
   void release(connection&, effects&);
   void add_page(const way_back_order&, way_back_answer&);
+  std::vector<conn_id> connections_with_secret() const;
+  void add_reconnects(way_back_answer&) const;
 
   const service_state& service_;
+  const node_clock& clock_;
   const replica& replica_;
   connection_table& connections_;
   authenticator& authentication_;
@@ -51,6 +59,7 @@ class way_back {
   write_submitter& writes_;
   tree::export_pages pages_;
   std::uint64_t exporting_run_ = 0;
+  std::int64_t hold_begun_ms_ = 0;  ///< uptime; 0 if the node has found the hold in a checkpoint
   zxid_t hold_with_successor_ = 0;  ///< see on_tls_successor
 };
 

@@ -91,10 +91,7 @@ void write_completer::release_first_outcome(effects& fx) {
 void write_completer::complete_session_request(connection& client, std::uint64_t number, zk::err error, effects& fx) {
   const bool is_upgrade = client.phase != connection::state::connecting;  // of a local session
   if (is_upgrade) return replies_.complete_silently(client, number, fx);
-  // The session may have been closed while the request was in flight.
-  const auto* session = error == zk::err::ok ? replica_.db().find_session(client.session) : nullptr;
-  if (!session) return opener_.refuse(client, fx);
-  opener_.accept(client, client.session, session->timeout_ms, fx);
+  if (!opener_.on_leaders_answer(client, error, fx)) return;
   client.queue.pop();
   router_.resume(client, fx);
 }

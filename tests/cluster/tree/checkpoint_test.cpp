@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "cluster/tree/compact_row.hpp"
+#include "cluster/tree/hold.hpp"
 #include "cluster/tree/made_znodes.hpp"
 #include "cluster/tree/node_row.hpp"
 #include "tests/cluster/tree/model.hpp"
@@ -323,4 +324,33 @@ TEST_CASE("rows are compact at every level, and a checkpoint with both forms loa
   s.load_into(later);
   CHECK(later.sum() == db.sum());
   check_equal(later, m);
+}
+
+TEST_CASE("a checkpoint keeps the secret password of a session, and that a hold has waived it") {
+  const std::string secret = "0123456789abcdef";
+  database db;
+  store saved;
+  const auto apply_and_reload = [&](zxid_t zxid, const auto& fill) {
+    capnp::MallocMessageBuilder message;
+    auto transaction = message.initRoot<wire::Transaction>();
+    fill(transaction.initChanges(1)[0]);
+    std::vector<applied_change> done;
+    db.apply(zxid, transaction.asReader(), done);
+    saved.write(db.take_delta());
+    database loaded;
+    saved.load_into(loaded);
+    const auto* info = loaded.find_session(7);
+    REQUIRE(info != nullptr);
+    CHECK(std::ranges::equal(info->secret.value(), secret));
+    return info->secret_is_waived;
+  };
+  CHECK_FALSE(apply_and_reload(1, [&](wire::Change::Builder change) {
+    auto opened = change.initOpenSession();
+    opened.setSession(7);
+    opened.setSecret(wire::as_data(secret));
+  }));
+  CHECK(apply_and_reload(2, [](wire::Change::Builder change) {
+    change.setPath(std::string(hold_path).c_str());
+    change.initCreate().setParentCreates(1);
+  }));
 }

@@ -151,6 +151,7 @@ std::optional<tree::hold> hold_writes(migration::way_back& steps, const commit::
   if (now.hold && now.hold->began != held.began)
     complain("the earlier hold was cancelled meanwhile, so its export is outdated");
   if (!now.hold) print_step("The ensemble holds its writes.");
+  steps.await_reconnects(held);
   return held;
 }
 
