@@ -26,6 +26,9 @@ testing::ensemble_options with_shop(int nodes = 1) {
           .secure = true};
 }
 
+/// The handlers create znodes below the root with its ACL, which the read-only ACL of a secured ensemble does not allow.
+void unlock_root(async::client& admin) { admin.set_acl("/", {{zk::perm::all, {"world", "anyone"}}}).get(); }
+
 template <class Action>
 client::failure failure_in(const Action& action) {
   try {
@@ -49,6 +52,7 @@ TEST_CASE("a call gets its name and version from the schema, and reaches no hand
   auto options = nodes.client_options("admin");
   options.nodes = {nodes.connect_string(nodes.leader() % 3 + 1)};
   async::client zk(options);
+  unlock_root(zk);
   client::typed_call<shop::Pay> euros;
   euros->setEuros(30);
   CHECK(zk.call(euros).get()->getCents() == 3000);
@@ -99,6 +103,7 @@ TEST_CASE("a question that is malformed, unknown or refused fails alone, and the
 TEST_CASE("every client gets typed answers and an application's own error codes") {
   const testing::ensemble nodes(with_shop());
   async::client asynchronous(nodes.client_options("admin"));
+  unlock_root(asynchronous);
   client::blocking_client blocking(nodes.client_options("admin"));
   caf::actor_system_config config;
   caf::actor_system system{config};
