@@ -173,7 +173,7 @@ class Init(harness.CommandTest):
         names = ["zoo2.conf", "zoo2/jaas.conf", ".zoo2.conf.swp", "zoo2.cfg", "zoo2.conf.txt", "zoo2", "zo2/jaas.conf", "zoo2/node.conf"]
         draw = random.Random(1)
         for _ in range(12):
-            names.append(draw.choice(["zoo2", "Zoo2", "zoo2.a"]) + draw.choice([".conf", "/jaas.conf"]) + draw.choice(["", "", "~", "/a"]))
+            names.append(draw.choice(["zoo2", "Zoo2", "zoo2.a"]) + draw.choice([".conf", "/jaas.conf"]) + draw.choice(["", "", ".txt", "/a"]))
         for number, name in enumerate(names, 1):
             with self.subTest(name):
                 line = f'memory = "{number}GiB"\n'
@@ -185,6 +185,15 @@ class Init(harness.CommandTest):
                     self.assertNotIn(name, names[:3])
                 elif not name.startswith("."):
                     self.assertTrue(any(line.encode() in self.files().get(f"nodes/zoo2/{file}", b"") for file in ("node.conf", "jaas.conf")))
+
+    def test_the_files_that_an_editor_leaves_in_machines_are_skipped(self):
+        self.init("zoo1", "zoo2")
+        self.put("machines/zoo2.conf", 'memory = "4GiB"\n')
+        for name in "zoo2.conf~", "#zoo2.conf#", "zoo2.conf.bak", "zoo2.conf.orig", "._zoo2.conf":
+            self.put(f"machines/{name}", 'memory = "3GiB"\n')
+        (self.prod / "machines/.#zoo2.conf").symlink_to("lock")
+        self.init()
+        self.assertIn('memory = "4GiB"', (self.prod / "nodes/zoo2/node.conf").read_text())
 
     def test_a_broken_link_does_not_pass_for_a_missing_file(self):
         self.init("zoo1")

@@ -37,6 +37,13 @@ void refuse_broken_links(const std::filesystem::path& directory) {
   }
 }
 
+/// Editors, `sed -i` and Git leave such files beside the ones that the user edits.
+bool is_hidden_or_backup(const std::filesystem::path& file) {
+  const auto name = file.filename().string();
+  return name.starts_with('.') || name.starts_with('#') || name.ends_with('~') || name.ends_with(".bak") ||
+         name.ends_with(".orig");
+}
+
 }  // namespace
 
 init_plan plan_in_directory(const init_request& request) {
@@ -47,7 +54,7 @@ init_plan plan_in_directory(const init_request& request) {
                       std::filesystem::exists(directory / served_file)};
   std::error_code missing;
   for (const auto& entry : std::filesystem::directory_iterator(directory / machines_folder, missing)) {
-    if (entry.path().extension() != ".conf" || entry.is_directory()) continue;
+    if (entry.path().extension() != ".conf" || is_hidden_or_backup(entry.path()) || entry.is_directory()) continue;
     if (const auto text = text_if_present(entry.path())) earlier.own_settings[entry.path().stem().string()] = *text;
   }
   for (const auto& entry : std::filesystem::directory_iterator(directory / "nodes", missing)) {
@@ -70,8 +77,7 @@ void refuse_unread_machine_files(const std::filesystem::path& directory, const i
                                                       std::filesystem::directory_options::follow_directory_symlink);
   for (; entry != std::filesystem::recursive_directory_iterator(); ++entry) {
     const auto& file = entry->path();
-    // Editors and Git keep hidden files in any folder.
-    if (file.filename().string().starts_with('.')) {
+    if (is_hidden_or_backup(file)) {
       entry.disable_recursion_pending();
       continue;
     }
