@@ -11,7 +11,7 @@
 
 #include "base/bundle.hpp"
 #include "base/programs.hpp"
-#include "base/secret_file.hpp"
+#include "base/systemd_units.hpp"
 #include "base/text.hpp"
 
 namespace troupe::actors {
@@ -41,10 +41,6 @@ ExecReload=
 ExecStop=
 ExecStopPost=
 )";
-
-std::string property_of_unit(const std::string& unit, const std::string& name) {
-  return secret_text(output_of_program({"systemctl", "show", "--value", "--property=" + name, unit}));
-}
 
 /// The other groups are left out, because they would start or stop other units.
 std::string service_group_of_unit() {
@@ -159,11 +155,7 @@ class job_unit {
 
 }  // namespace
 
-bool has_packaged_service() {
-  std::error_code ignored;
-  return std::filesystem::exists(runtime_units_folder, ignored) &&
-         property_of_unit("troupe.service", "LoadState") == "loaded";
-}
+bool has_packaged_service() { return unit_property("troupe.service", "LoadState") == "loaded"; }
 
 std::optional<job_result> run_as_service(const service_job& job) {
   if (!has_packaged_service())
@@ -174,8 +166,8 @@ std::optional<job_result> run_as_service(const service_job& job) {
   const bool has_succeeded = run_program({"systemctl", "--quiet", "start", unit.name()}).status == 0;
   job_result result{0, unit.content_of("output"), unit.content_of("errors")};
   if (has_succeeded) return result;
-  const auto outcome = property_of_unit(unit.name(), "Result");
-  result.exit_code = parse_integer<int>(property_of_unit(unit.name(), "ExecMainStatus")).value_or(0);
+  const auto outcome = unit_property(unit.name(), "Result");
+  result.exit_code = parse_integer<int>(unit_property(unit.name(), "ExecMainStatus")).value_or(0);
   run_program({"systemctl", "--quiet", "reset-failed", unit.name()});
   if (outcome == "timeout") return std::nullopt;
   constexpr int first_code_of_systemd = 200;

@@ -88,7 +88,7 @@ TEST_CASE("the paths in the table of mounts read back, whatever characters they 
 }
 
 TEST_CASE("the properties of units read back") {
-  using units = std::vector<migration::unit_properties>;
+  using units = std::vector<unit_properties>;
   const auto print = [](const units& all) {
     std::string text;
     for (const auto& unit : all) {
@@ -97,7 +97,7 @@ TEST_CASE("the properties of units read back") {
     }
     return text;
   };
-  const auto parse = [](const std::string& text) { return std::optional(migration::parse_unit_properties(text)); };
+  const auto parse = [](const std::string& text) { return std::optional(parse_unit_properties(text)); };
   for_each_seed([&](random_input& random) {
     units all(random.below(4));
     for (auto& unit : all)

@@ -13,9 +13,7 @@ namespace troupe::migration {
 
 namespace {
 
-std::string ask_systemd(const command_words& words) {
-  return std::filesystem::exists("/run/systemd/system") ? run_program(words).output : "";
-}
+std::string ask_systemd(const command_words& words) { return is_systemd_running() ? run_program(words).output : ""; }
 
 unit_properties first_block(const std::string& text) {
   const auto blocks = parse_unit_properties(text);
@@ -54,22 +52,6 @@ std::vector<unit_dependency> declarations_in(unit_properties& dependent, const s
 std::vector<std::string> words_of(const std::string& text) {
   std::istringstream words(text);
   return {std::istream_iterator<std::string>(words), {}};
-}
-
-std::vector<unit_properties> parse_unit_properties(const std::string& text) {
-  std::vector<unit_properties> blocks(1);
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
-    if (line.empty()) blocks.emplace_back();
-    if (const auto equals = line.find('='); equals != std::string::npos)
-      append_item(blocks.back()[line.substr(0, equals)], " ", line.substr(equals + 1));
-  }
-  std::erase(blocks, unit_properties());
-  return blocks;
-}
-
-unit_properties show_unit(const std::string& unit, const std::string& names) {
-  return first_block(ask_systemd({"systemctl", "show", "--property=" + names, "--", unit}));
 }
 
 std::string last_invocation_of(const std::string& unit) {
@@ -111,18 +93,13 @@ std::vector<unit_dependency> dependencies_among(std::vector<unit_properties> uni
 }
 
 std::vector<unit_dependency> dependencies_on(const systemd_unit& unit, bool loads_all_units) {
-  command_words show{"systemctl",
-                     "show",
-                     "--property=Id,FragmentPath,DropInPaths,Requires,Requisite,BindsTo,PartOf,Wants,Upholds",
-                     "--",
-                     "*.service",
-                     "*.target"};
+  constexpr auto properties = "Id,FragmentPath,DropInPaths,Requires,Requisite,BindsTo,PartOf,Wants,Upholds";
+  std::vector<std::string> units{"*.service", "*.target"};
   // These patterns, like the property RequiredBy, cover only loaded units. systemd may have unloaded a stopped broker.
   const command_words list{"systemctl", "list-unit-files", "--type=service", "--no-legend", "--full"};
   for (auto& word : words_of(loads_all_units ? ask_systemd(list) : ""))
-    if (word.ends_with(".service") && !word.ends_with("@.service")) show.push_back(std::move(word));
-  return dependencies_among(parse_unit_properties(ask_systemd(show)), unit,
-                            words_of(show_unit(unit.name, "Names")["Names"]));
+    if (word.ends_with(".service") && !word.ends_with("@.service")) units.push_back(std::move(word));
+  return dependencies_among(show_units(units, properties), unit, words_of(show_unit(unit.name, "Names")["Names"]));
 }
 
 void run_systemctl(command_words words) {

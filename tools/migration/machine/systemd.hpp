@@ -2,20 +2,14 @@
 /// Questions and commands to systemd. On a machine without systemd, all answers are empty.
 
 #include <filesystem>
-#include <map>
 #include <string>
 #include <vector>
 
+#include "base/systemd_units.hpp"
 #include "tools/migration/plan/unit_commands.hpp"
 
 namespace troupe::migration {
 
-using unit_properties = std::map<std::string, std::string>;
-
-/// The blocks that `systemctl show` prints, one for each unit. The values of a repeated property are joined.
-std::vector<unit_properties> parse_unit_properties(const std::string&);
-/// `names`: the properties, with commas between them.
-unit_properties show_unit(const std::string& unit, const std::string& names);
 /// The id of the unit's last start, from the journal, because systemd forgets a stopped unit.
 std::string last_invocation_of(const std::string& unit);
 
