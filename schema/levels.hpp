@@ -1,8 +1,8 @@
 #pragma once
 /// Feature levels: how releases of Troupe serve together.
 ///
-/// A release knows every level up to `known_level`. The ensemble's level is replicated state, and only grows. A leader raises it to
-/// `base_level` before its first request, and further once every member knows a higher level (cluster/commit/roll_call.hpp).
+/// A release knows every level up to `known_level`. The ensemble's level is replicated state, and only grows. A new ensemble begins at
+/// the highest level that its members allow. Later it rises only by `troupe raise-feature-level` (cluster/commit/prepare_level.cpp).
 /// What the release before would not understand, or would silently lose, may be written only from its level on. So a node can go
 /// back to the release before as long as the level was not raised.
 ///

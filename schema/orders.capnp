@@ -1,6 +1,7 @@
 @0x9168e7abe103003e;
-# What `troupe recover` and `troupe restore` exchange with a node at its peer port. cluster/orders/order.hpp explains the fields.
-# Nodes never send these messages to each other, so they have no feature level. An earlier release closes the connection.
+# What operators' commands exchange with a node. None of it is stored, so it has no feature level. An earlier release closes the connection.
+#
+# `troupe recover` and `troupe restore` send a CommandFrame to the peer port. cluster/orders/order.hpp explains the fields.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("troupe::wire");
@@ -59,4 +60,11 @@ struct NodeState {
   waitsForSpace @21 :Bool;
   treeBytes @22 :UInt64;
   memoryBytes @23 :UInt64;
+}
+
+# The reply to `troupe raise-feature-level`, which is the request `raise_level` of a session at a client port (zookeeper.hpp).
+struct FeatureLevelAnswer {
+  before @0 :UInt16;
+  now @1 :UInt16;
+  obstacle @2 :Text;  # why the level cannot rise further; empty: no member knows a higher one
 }

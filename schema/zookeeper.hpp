@@ -55,7 +55,8 @@ enum class op : std::int32_t {
   subscribe = 1'001,
   unsubscribe = 1'002,
   ask = 1'003,
-  hand_over = 1'004,  ///< at both ports: i32, the id of the node that is to lead
+  hand_over = 1'004,    ///< at both ports: i32, the id of the node that is to lead
+  raise_level = 1'030,  ///< at both ports: no body; the reply is a FeatureLevelAnswer (orders.capnp)
   create_session = -10,
   close_session = -11,
   error = -1,

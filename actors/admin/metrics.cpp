@@ -186,6 +186,7 @@ std::string_view counted_as(zk::op op) {
     case zk::op::error:
     case zk::op::hand_over:
     case zk::op::notification:
+    case zk::op::raise_level:
     case zk::op::sasl:
     case zk::op::subscribe:
     case zk::op::unsubscribe:

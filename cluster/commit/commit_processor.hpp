@@ -24,6 +24,7 @@
 #include "cluster/commit/namespace_traffic.hpp"
 #include "cluster/commit/past_records.hpp"
 #include "cluster/commit/requests.hpp"
+#include "cluster/commit/roll_call.hpp"
 #include "cluster/commit/stream.hpp"
 #include "cluster/commit/tenants/tenant_report.hpp"
 #include "cluster/doors/withdrawal.hpp"
@@ -158,8 +159,10 @@ class commit_processor {
   void on_requests(const request_batch&, std::int64_t now_ms, effects&);
   /// Leading: what a follower forwarded.
   void on_forwarded(node_id from, const std::vector<forwarded_request>&, std::int64_t now_ms, effects&);
-  /// The members allow this feature level. A leader proposes it now, and a node that becomes the leader does so before any request.
+  /// The feature level for a tree below `base_level`. A leader proposes it now, and a new leader does so before any request.
   void on_allowed_level(level_t, std::int64_t now_ms, effects&);
+  /// The feature level that `troupe raise-feature-level` would get now.
+  void on_level_offer(level_offer);
   /// Leading: gives the ensemble this identity and writes its members to the log, unless it has an identity.
   void found_ensemble(const zab::ensemble_identity&, effects&);
   /// Who belongs to the ensemble from now on, committed or not.

@@ -42,6 +42,7 @@ class ensemble_setup {
   bool supports(level_t level) const { return level <= settings_.release.known; }
   /// The level that a leader may propose when its tree is at `applied`.
   level_t allowed_level(zxid_t applied) const;
+  level_offer offer() const { return releases_.offer(); }
   /// The tree is at this level now.
   level_change on_level(level_t);
   /// A warning for the server log about a request that needed the level `wanted`. Nothing if the last warning is recent.

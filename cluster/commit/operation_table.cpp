@@ -138,6 +138,7 @@ operation_type about(zk::op op) {
 
     case zk::op::notification:  // the number of a connection's last operation before its first one
       return {by::none, "SESS"};
+    case zk::op::raise_level:
     case zk::op::sasl:
     case zk::op::error:
       return {};

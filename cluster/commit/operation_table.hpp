@@ -31,6 +31,7 @@ enum class service : std::uint8_t {
   close_session,  ///< by the leader
   reconfigure,    ///< by the leader: who belongs to the ensemble
   hand_over,      ///< by the leader: who leads
+  raise_level,    ///< by the leader: the feature level
   actor_port,     ///< of actor clients (client.capnp); on the ZooKeeper port it is none
 };
 
@@ -65,7 +66,7 @@ constexpr bool is_check(zk::op op) {
 /// Only the leader can do it.
 constexpr bool is_for_leader(service by) {
   return by == service::change || by == service::multi || by == service::sync || by == service::close_session ||
-         by == service::reconfigure || by == service::hand_over;
+         by == service::reconfigure || by == service::hand_over || by == service::raise_level;
 }
 
 }  // namespace troupe::commit

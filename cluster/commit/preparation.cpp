@@ -167,6 +167,7 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
     case service::none:
       if (request.op == zk::op::check) return single(request, now_ms, out);  // as ClickHouse Keeper serves it
       return answer(request, err::unimplemented, out);
+    case service::raise_level:
     case service::immediate:
     case service::read:
     case service::actor_port:

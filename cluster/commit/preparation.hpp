@@ -23,6 +23,7 @@
 #include "cluster/commit/prepare_operation.hpp"
 #include "cluster/commit/refused_pipelines.hpp"
 #include "cluster/commit/requests.hpp"
+#include "cluster/commit/roll_call.hpp"
 #include "cluster/commit/transaction_builder.hpp"
 #include "cluster/extension/call_batch.hpp"
 #include "cluster/members/members_file.hpp"
@@ -130,9 +131,10 @@ class preparation {
   /// Deletes some ephemerals that have outlived their session. One such transaction is pending at a time, so that
   /// other writes go between them.
   void delete_orphans(std::int64_t now_ms, std::vector<prepared>& out);
-  /// The feature level that the members allow.
+  /// The feature level at which a new ensemble begins.
   level_t allowed_level = first_level;
-  /// Proposes `allowed_level`, unless the ensemble has it.
+  level_offer offered_level;
+  /// Proposes `allowed_level` if the tree is below `base_level`.
   void raise_level(std::int64_t now_ms, std::vector<prepared>& out);
   /// The level that a request needed which was refused for it since the last call; 0: none.
   level_t take_level_missing() { return std::exchange(level_missing_, level_t{0}); }
@@ -197,6 +199,10 @@ class preparation {
   std::string begin_member_change(const request_view&, std::vector<zab::member> next, std::int64_t now_ms,
                                   std::vector<prepared>& out);
   void hand_over(const request_view&, std::vector<prepared>& out);
+
+  // ---- prepare_level.cpp
+  void raise_level_on_request(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
+  void propose_level(level_t, std::int64_t now_ms, std::vector<prepared>& out);
 
   // ---- prepare_hold.cpp
   /// Whether the request is served during the hold. None of those becomes a transaction.

@@ -15,6 +15,12 @@ struct release_level {
   level_t highest = 0;          ///< its operator holds the ensemble back there; 0: does not
 };
 
+/// What a leader can give to an operator who asks for a higher level.
+struct level_offer {
+  level_t level = first_level;
+  std::string obstacle{};  ///< why it is not the highest level that a member knows; empty: it is
+};
+
 class roll_call {
  public:
   /// `members`: everybody, also ourselves.
@@ -31,6 +37,7 @@ class roll_call {
   level_t allowed_by_present() const;
   /// Who stands in the way of `wanted`, and why, for the log. Empty: nobody.
   std::string obstacle(level_t wanted) const;
+  level_offer offer() const;
 
  private:
   struct member {

@@ -21,12 +21,6 @@ constexpr std::uint64_t copies_of_received_value = 4;
 /// Watches and checkpoints take a full node some percent past the limit on growth, and locks must work then too.
 constexpr std::uint64_t ceiling_margin_percent = 6;
 
-bool cannot_hold(std::uint64_t memory_bytes, const tree_size& tree) {
-  const auto used = tree.bytes + memory_budget::least_overhead_bytes;
-  return used > memory_bytes / 100 * outgrown_percent ||
-         used + copies_of_received_value * tree.oversized_value_bytes > memory_bytes;
-}
-
 /// `measured_working_bytes`: what a running node needs beside this tree and the least overhead.
 node_health estimate_with(std::uint64_t memory_bytes, const tree_size& tree, std::uint64_t measured_working_bytes) {
   const memory_use use{.tree = tree.bytes,
@@ -41,6 +35,12 @@ node_health estimate_with(std::uint64_t memory_bytes, const tree_size& tree, std
 }
 
 }  // namespace
+
+bool cannot_hold(std::uint64_t memory_bytes, const tree_size& tree) {
+  const auto used = tree.bytes + memory_budget::least_overhead_bytes;
+  return used > memory_bytes / 100 * outgrown_percent ||
+         used + copies_of_received_value * tree.oversized_value_bytes > memory_bytes;
+}
 
 node_health estimate_health(std::uint64_t memory_bytes, const tree_size& tree) {
   return estimate_with(memory_bytes, tree, unlimited);

@@ -20,6 +20,9 @@ node_health estimate_health_like(std::uint64_t memory_bytes, const node_health& 
 /// this is what limits the growth over many elections.
 std::uint64_t tree_ceiling_bytes(const node_health&);
 
+/// The tree leaves a node with this `memory` too little room to load it and to serve.
+bool cannot_hold(std::uint64_t memory_bytes, const tree_size&);
+
 /// Equal machines differ a little in the memory that they report. The tenth above the limit on growth covers that.
 constexpr bool is_clearly_less(std::uint64_t memory_bytes, std::uint64_t other_bytes) {
   return memory_bytes != 0 && memory_bytes < other_bytes / 100 * 95;
