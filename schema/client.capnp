@@ -75,6 +75,7 @@ struct Welcome {
   maxRequestBytes @4 :UInt32 = 1048575;  # of one request: xid, op and body. The default: of nodes that did not say it yet
   readOnly @5 :Bool;         # there is no quorum: writes are refused, and no session is kept alive. `session` is that of Hello
                              # if the node knows it, else one for this connection alone
+  zxid @6 :Int64;            # the node's state, so each write of this connection gets a later one. 0: the node lacks op `settle`
 }
 
 struct Refused {

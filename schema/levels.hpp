@@ -42,6 +42,10 @@ inline constexpr level_row level_table[] = {
     {"OpenSession.secret", 10},
     {"StateSession.secret", 10},
     {"StateSession.secretIsWaived", 10},
+    // The outcomes of the library's writes.
+    {"Request.isNumbered", base_level},
+    {"Transaction.call", 10},
+    {"Transaction.callOp", 10},
 };
 
 /// For the log of a node that can't take part any more.

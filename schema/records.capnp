@@ -32,6 +32,8 @@ struct Transaction {
   result @5 :Data;         # of a request type of one's own: the reply to its caller
   epochId @6 :UInt32;      # epoch_chain.hpp; it fills padding, so it makes no transaction longer
   previousZxid @7 :Int64;  # only in the first transaction of an epoch, whose zxid does not show what it follows; 0 = unknown
+  call @8 :Int32;          # ClientRequest.call (client.capnp), if a client of the actor port asked for this; else 0
+  callOp @9 :Int32;        # with `call`: the opcode of that request, which decides the form of its result
 }
 
 struct Change {

@@ -191,6 +191,7 @@ struct Request {
   body @4 :Data;               # the jute body of the client's request
   credentials @5 :List(Credential);
   pipeline @6 :UInt64;         # cluster/commit/requests.hpp
+  isNumbered @7 :Bool;         # it comes from the actor port, so its transaction is to carry `xid` as Transaction.call
 }
 
 struct Credential {

@@ -56,6 +56,7 @@ enum class op : std::int32_t {
   unsubscribe = 1'002,
   ask = 1'003,
   hand_over = 1'004,    ///< at both ports: i32, the id of the node that is to lead
+  settle = 1'006,       ///< settlement.hpp
   raise_level = 1'030,  ///< at both ports: no body; the reply is a FeatureLevelAnswer (orders.capnp)
   create_session = -10,
   close_session = -11,

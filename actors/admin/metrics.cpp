@@ -188,6 +188,7 @@ std::string_view counted_as(zk::op op) {
     case zk::op::notification:
     case zk::op::raise_level:
     case zk::op::sasl:
+    case zk::op::settle:
     case zk::op::subscribe:
     case zk::op::unsubscribe:
       break;

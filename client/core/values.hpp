@@ -300,6 +300,7 @@ inline constexpr std::int32_t connection_loss =
 inline constexpr std::int32_t deadline_passed = -7;  ///< nothing was done
 inline constexpr std::int32_t closed = -9;           ///< the client is closed, or ends: nothing was done
 inline constexpr std::int32_t cancelled = -126;      ///< nothing was done
+inline constexpr std::int32_t not_applied = -140;    ///< a write that was interrupted: it was not done, and will not be
 inline constexpr std::int32_t too_many = -127;       ///< more waits than the client's bounds allow: nothing was done
 }  // namespace code
 inline constexpr std::int32_t connection_loss = code::connection_loss;

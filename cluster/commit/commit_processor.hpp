@@ -101,7 +101,8 @@ struct settings {
   std::int64_t empty_container_ms = 60'000;
   /// A session that was opened with a certificate resumes only under that certificate's identity (session/password.hpp).
   bool binds_sessions = false;
-  doors::deployed_history deployed{};  ///< at the start
+  doors::deployed_history deployed{};                           ///< at the start
+  std::size_t max_recent_result_bytes = std::size_t{16} << 20;  ///< pipeline/recent_results.hpp
 
   bool admits_anonymous() const { return enforced_schemes.empty() && !demands_certificates; }
 };

@@ -140,6 +140,7 @@ operation_type about(zk::op op) {
       return {by::none, "SESS"};
     case zk::op::raise_level:
     case zk::op::sasl:
+    case zk::op::settle:
     case zk::op::error:
       return {};
   }

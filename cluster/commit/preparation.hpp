@@ -59,6 +59,7 @@ struct request_view {
   std::string_view body;
   std::span<const zk::id> creds;
   pipeline_id pipeline = no_pipeline;
+  std::int32_t call = 0;  ///< Transaction.call
 };
 
 /// Of a request that lives as long as the view.
@@ -222,6 +223,7 @@ class preparation {
   zk::err check_session(const request_view&);
   void session(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void sync(const request_view&, std::vector<prepared>& out);
+  void settle(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   void close(const request_view&, std::int64_t now_ms, std::vector<prepared>& out);
   /// Adds the delete of a znode that has no children, which nobody asked for by its name.
   void drop(std::string path, zk::op why);

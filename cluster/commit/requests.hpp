@@ -35,6 +35,7 @@ struct forwarded_request {
   std::string body;  ///< jute, after the request header; of create_session: session_request (preparation.hpp)
   std::shared_ptr<const tree::credentials> creds;
   pipeline_id pipeline = no_pipeline;
+  bool is_numbered = false;  ///< Its transaction is to carry `xid` as Transaction.call.
 };
 
 /// The outcome of a request that leaves no transaction.

@@ -47,11 +47,14 @@ class transaction_builder {
   std::string result;    ///< of a request type of one's own: its reply
   std::size_t acl_room;  ///< bytes that the ACLs of further changes may take
   std::size_t removal_room = max_removal_cost;
+  std::int32_t call = 0;                  ///< Transaction.call
+  zk::op call_op = zk::op::notification;  ///< Transaction.callOp, which is written only with `call`
   /// A path that has no other home while the transaction is prepared.
   std::string_view keep(std::string path) { return kept_.emplace_back(std::move(path)); }
   void clear() {
     changes.clear();
     result.clear();
+    call = 0;
     kept_.clear();
     acl_room = max_acl_bytes_;
     removal_room = max_removal_cost;
