@@ -8,7 +8,7 @@
 ///       struct Reply { balance @0 :Int64; }
 ///     }
 ///
-/// The constants callReadOnly and callRepeatable are optional. A question for a custom actor also has actorName. They are constants
+/// The constant callReadOnly is optional. A question for a custom actor also has actorName. They are constants
 /// rather than annotations, because the compiler then checks them, and the schema needs no import.
 
 #include <cstdint>
@@ -22,9 +22,7 @@ concept named = requires {
   Request::CALL_VERSION;
 };
 template <class Request>
-concept question = named<Request> && requires {
-  Request::ACTOR_NAME;
-};
+concept question = named<Request> && requires { Request::ACTOR_NAME; };
 template <class Request>
 concept call = named<Request> && !question<Request>;
 
@@ -43,12 +41,6 @@ template <class Request>
 constexpr bool is_read_only() {
   if constexpr (requires { Request::CALL_READ_ONLY; }) return Request::CALL_READ_ONLY;
   return false;
-}
-
-template <class Request>
-constexpr bool is_repeatable() {
-  if constexpr (requires { Request::CALL_REPEATABLE; }) return Request::CALL_REPEATABLE;
-  return is_read_only<Request>();
 }
 
 }  // namespace troupe::declared

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "client/core/outside.hpp"
+#include "client/core/request_traits.hpp"
 #include "client/core/values.hpp"
 
 namespace troupe::client {
@@ -104,6 +105,6 @@ template <class R>
 kind kind_of(const R&) {
   return traits<R>::what;
 }
-inline kind kind_of(const call& c) { return c.repeatable ? kind::read : kind::write; }
+inline kind kind_of(const call& c) { return may_write(c) ? kind::write : kind::read; }
 
 }  // namespace troupe::client

@@ -14,7 +14,7 @@ inline constexpr bool is_any_of = (std::is_same_v<Request, List> || ...);
 template <class Request>
 inline constexpr bool is_compound = is_any_of<Request, upsert, ensure_path, update>;
 
-/// A repeatable `call` and an `ask` may have effects too.
+/// An `ask` may have effects too.
 template <class Request>
 bool may_write(const Request&) {
   return is_compound<Request> || is_any_of<Request, create, set_data, set_acl, remove, multi, ask>;

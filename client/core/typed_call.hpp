@@ -40,12 +40,12 @@ class typed_message {
 template <class Request, class Reply = typename Request::Reply>
 class typed_call : public typed_message<Request, Reply> {
  public:
-  typed_call() requires declared::call<Request>
-      : typed_call(declared::name<Request>(), declared::version<Request>(), declared::is_repeatable<Request>()) {}
+  typed_call()
+    requires declared::call<Request>
+      : typed_call(declared::name<Request>(), declared::version<Request>()) {}
   /// For a request that does not declare its name. The arguments are those of client::call. Without a version, the node chooses the one
   /// with these structs.
-  explicit typed_call(std::string type, std::uint16_t version = 0, bool repeatable = false)
-      : call_{std::move(type), {}, version, repeatable} {}
+  explicit typed_call(std::string type, std::uint16_t version = 0) : call_{std::move(type), {}, version} {}
 
   call encoded() const {
     auto out = call_;

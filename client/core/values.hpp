@@ -230,8 +230,6 @@ struct call {
   std::string type{};
   std::string request{};      ///< a flat Cap'n Proto message, or JSON text
   std::uint16_t version = 0;  ///< 0: the node chooses (docs/request-types.md)
-  /// False: it is a write for which a broken connection leaves the outcome unknown. True: ask again on the next one.
-  bool repeatable = false;
 };
 struct ask {
   std::string actor{}, message{};
@@ -291,7 +289,7 @@ struct ensure_path {
 struct update {
   std::string path{};
   std::function<std::optional<std::string>(const data&)> change{};  ///< nothing: leave it
-};                                                                  ///< answered by changed
+};  ///< answered by changed
 
 /// Codes beside those of zk::err that errors of a client have. "May have been done": a write whose outcome nobody knows.
 namespace code {

@@ -134,7 +134,7 @@ class gatekeeper_actor final : public caf::event_based_actor {
   }
 
   void ask_for_revocations(const std::vector<std::string>& certificates) {
-    client::typed_call<wire::RevokedRequest, wire::RevokedReply> question("troupe.revoked", 1, true);
+    client::typed_call<wire::RevokedRequest, wire::RevokedReply> question("troupe.revoked", 1);
     auto list = question->initCertificates(static_cast<unsigned>(certificates.size()));
     for (unsigned i = 0; i < list.size(); ++i) list.set(i, certificates[i].c_str());
     ++open_questions_;

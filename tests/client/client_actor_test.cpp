@@ -323,7 +323,7 @@ TEST_SUITE("client actor") {
     f.self->wait_for(f.system.spawn([client](caf::event_based_actor* self) {
       self->send(client, c::get_data{"/read"});
       self->send(client, c::remove{"/write"});
-      self->send(client, c::call{.type = "repeatable", .repeatable = true});
+      self->send(client, c::call{.type = "write"});
       self->send(client, c::batch{{c::remove{"/in-batch"}}});
     }));
     f.ask(client, c::limited<c::await_writes>{{}, 1ms});
@@ -347,11 +347,11 @@ TEST_SUITE("client actor") {
     CHECK(f.has_logged("batch: the connection was lost"));
   }
 
-  TEST_CASE("a repeatable call is an unfinished write, unless it is a registry's poll for revocations") {
+  TEST_CASE("a call is an unfinished write, unless it is a registry's poll for revocations") {
     fixture f;
     auto client = f.spawn();
-    caf::anon_send(client, c::call{.type = "troupe.revoked", .repeatable = true});
-    caf::anon_send(client, c::call{.type = "write", .repeatable = true});
+    caf::anon_send(client, c::call{.type = "troupe.revoked"});
+    caf::anon_send(client, c::call{.type = "write"});
     f.ask(client, c::limited<c::await_writes>{{}, 1ms});
     CHECK(f.next<c::writes_awaited>().unfinished == 1);
     f.server.serve().close();

@@ -49,9 +49,7 @@ refusal refused(program& p, const caf::actor& client, c::call what) {
   refusal out;
   p.self->request(client, patience, std::move(what))
       .receive([](c::reply& r) { FAIL("replied ", r.bytes); },
-               [&](caf::error& e) {
-                 out = {c::code_of(e), c::why_of(e)};
-               });
+               [&](caf::error& e) { out = {c::code_of(e), c::why_of(e)}; });
   return out;
 }
 
@@ -233,48 +231,20 @@ TEST_CASE("a program that is no actor calls, and gets code and text of what was 
   }
 }
 
-/// Each call replaces the number before it: done again, it finds its own number there, and that is how its caller knows
-/// that it was done.
-TEST_CASE(
-    "a call that is repeatable is answered although leaders are killed, and one that is not says that it may be lost") {
+TEST_CASE("a call of a built-in type is applied once and answered, although leaders are killed") {
   nodes ensemble;
-  c::blocking_client client({.nodes = actor_ports()}), other({.nodes = actor_ports()});
-  auto path = fresh_path("repeatable"), counter = fresh_path("not-repeatable");
-  client.create(path, "0");
-  std::int64_t at = 0, asked = 0, acknowledged = 0, last = 0;
-  auto next = [&] {
-    auto reply = client.call({.type = "troupe.counter",
-                              .request = binary<wire::CounterRequest>([&](auto r) {
-                                r.setPath(path);
-                                auto cas = r.initCompareAndSet();
-                                cas.setExpected(at), cas.setValue(at + 1);
-                              }),
-                              .repeatable = true});
-    auto got = read_counter(reply.bytes);
-    ++at;
-    REQUIRE(got.value == at);
-  };
-  auto count = [&] {
-    ++asked;
-    try {
-      auto got = read_counter(other.call(add(counter, 1)).bytes);
-      REQUIRE(got.value > last);
-      last = got.value, ++acknowledged;
-    } catch (const c::failure& f) {
-      REQUIRE(f.code() == c::code::connection_loss);
-    }
+  c::blocking_client client({.nodes = actor_ports()});
+  const auto counter = fresh_path("counter");
+  std::int64_t expected = 0;
+  const auto count = [&] {
+    for (int i = 0; i < 20; ++i) REQUIRE(read_counter(client.call(add(counter, 1)).bytes).value == ++expected);
   };
   for (int kills = 0; kills < 2; ++kills) {
-    for (int i = 0; i < 20; ++i) next(), count();
+    count();
     ensemble.kill(ensemble.wait_for_leader());
-    for (int i = 0; i < 20; ++i) next(), count();
+    count();
     ensemble.start_all();
   }
-  client.sync();
-  CHECK(client.get_data(path).bytes == std::to_string(at));
-  auto value = std::stoll(client.get_data(counter).bytes);
-  CHECK(acknowledged <= value);
-  CHECK(value <= asked);
 }
 
 TEST_CASE("the blocking and actor clients make typed calls") {

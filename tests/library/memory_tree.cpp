@@ -41,8 +41,6 @@ TEST_CASE_FIXTURE(shop_fixture, "typed and JSON calls change the tree, and are c
   CHECK(tree.call({"shop.pay", R"({"cents": 7})", 2}).bytes == R"({"cents":"7"})");
   CHECK_THROWS_WITH(tree.call(client::typed_call<shop::PayV2>("shop.pay", 1)), Contains("same schema"));
   CHECK_THROWS_WITH(tree.call(client::typed_call<shop::Peek>()), Contains("read-only"));
-  CHECK(client::typed_call<shop::Peek>().encoded().repeatable);
-  CHECK_FALSE(pay.encoded().repeatable);
   CHECK(reserve("/" + std::string(200, 'x')) == number(zk::err::quota_exceeded));
   CHECK(tree.children("/") == std::vector<std::string>{"paid-0000000000", "paid-0000000001", "zookeeper"});
   CHECK(tree.get("/paid-0000000001")->data == "7");
