@@ -90,6 +90,7 @@ OPCODES = {
     "call": (BY_ACL, "test_request_types"),
     "subscribe": (BY_ACL, "test_subscriptions"),
     "ask": (NOTHING, "a plug-in's actor decides what it answers; the shipped change feed answers with a zxid"),
+    "settle": (NOTHING, "repeats the replies to the session's own writes"),
     "reconfig": (NOTHING, "answers with /zookeeper/config, which everybody may read"),
     **{name: (NOTHING, "takes no path") for name in ("ping", "auth", "sasl", "create_session", "close_session", "hand_over", "raise_level", "unsubscribe")},
     **{name: (NOTHING, "is not a request") for name in ("notification", "error")},
