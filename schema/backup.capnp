@@ -36,6 +36,7 @@ struct ArchiveState {
   problem @20 :Text;
   cause @24 :UInt8;
   leaseToken @25 :UInt64;
+  otherHead @29 :Text;
   rivalToken @26 :UInt64;
   rivalExpiresMs @27 :Int64;
   rivalSeenMs @28 :Int64;

@@ -66,8 +66,9 @@ struct archive_state {
 
   backup::catalog catalog{};
 
-  // ---- the lease (persistence/backup/worker/lease.hpp)
+  // ---- the timeline (persistence/backup/ownership/admission.hpp)
   std::uint64_t lease_token = 0;  ///< 0: not known. A copy of a data directory does not inherit it
+  std::string other_head{};       ///< the newest timeline that competes with the ensemble's; empty: there is none
   rival_lease rival{};
 
   /// Every transaction from `restorable_from` to `archived` can be restored.

@@ -94,6 +94,7 @@ void write(wire::ArchiveState::Builder to, const archive_state& from) {
   to.setCause(static_cast<std::uint8_t>(from.cause));
   write_catalog(to, from.catalog);
   to.setLeaseToken(from.lease_token);
+  to.setOtherHead(shortened_name(from.other_head).c_str());
   to.setRivalToken(from.rival.token);
   to.setRivalExpiresMs(from.rival.expires_ms);
   to.setRivalSeenMs(from.rival.seen_ms);
@@ -126,6 +127,7 @@ archive_state read(wire::ArchiveState::Reader from) {
     to.cause = static_cast<problem_kind>(from.getCause());
   to.catalog = read_catalog(from);
   to.lease_token = from.getLeaseToken();
+  to.other_head = shortened_name(wire::view(from.getOtherHead()));
   to.rival = {from.getRivalToken(), from.getRivalExpiresMs(), from.getRivalSeenMs()};
   return to;
 }
