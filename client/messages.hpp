@@ -8,10 +8,10 @@
 ///
 /// Order        Requests of one sender are carried out and answered in the order in which they were sent. Those after an
 ///              upsert, ensure_path or update wait for its last step.
-/// Connections  A connection that breaks leaves the outcome of writes that were on their way unknown: they are answered
-///              with connection_loss; reads that were on their way are asked again on the next connection. What comes
-///              while there is no connection waits for the next one. A node that loses its leader keeps the connection, and
-///              what is on its way, for a tenth of the session's timeout: an election costs one slow answer.
+/// Connections  When a connection breaks, the next node says which of the writes in flight were applied. The others are sent
+///              again, or end with `not_applied`; if no node knows, they end with `connection_loss` (docs/api.md). Reads are
+///              asked again. What comes while there is no connection waits for the next one. A node that loses its leader keeps
+///              the connection, and what is on its way, for a tenth of the session's timeout: an election costs one slow answer.
 /// Sessions     When the session expires, writes that wait are answered with SESSIONEXPIRED, so that nothing meant for
 ///              the old session happens in the new one; reads go on.
 /// Back-pressure  Past the client's bounds (options, connections.hpp) a request is answered at once with `too_many`: ask
@@ -50,7 +50,7 @@ struct subscribe {
   zxid_t since = -1;  ///< > 0: everything after it; 0: the current state, then everything; -1: from now on
   bool with_data = true;
   caf::actor who{};  ///< gets `changes`, `state`, `subscription_ended`. One that ends takes its subscriptions with it
-};                   ///< answered by subscribed
+};  ///< answered by subscribed
 
 /// Is answered when all writes that the client has received before, from any sender, have their results, or else at its deadline.
 struct await_writes {};

@@ -173,6 +173,7 @@ void actor_translator::write_welcome(const piece& p, std::string& out) const {
   auto session = r.i64();
   auto password = r.buffer();
   const bool read_only = !r.at_end() && r.boolean();
+  const auto zxid = r.at_end() ? 0 : r.i64();
   if (!r.ok()) throw std::logic_error("the answer to an actor client's Hello is not a ConnectResponse");
   auto size = capnp::sizeInWords<wire::ToClient>() + capnp::sizeInWords<wire::Welcome>() + words(password.size());
   append_frame(out, size, [&](wire::ToClient::Builder to) {
@@ -180,6 +181,7 @@ void actor_translator::write_welcome(const piece& p, std::string& out) const {
     w.setVersion(version_), w.setSession(session), w.setTimeoutMs(timeout_ms), w.setPassword(data_of(password));
     w.setMaxRequestBytes(static_cast<std::uint32_t>(limits_.max_request));
     w.setReadOnly(read_only);
+    w.setZxid(zxid);
   });
 }
 

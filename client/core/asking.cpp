@@ -121,8 +121,9 @@ std::string machine::path_of(const request& r) const {
   }
 }
 
-/// Tells the asker. What is on its way stays in the queue for its response.
+/// Tells the asker. What is on its way stays in the queue for its response. A held write gets its reply instead.
 void machine::answer(request& r, std::int32_t code, std::string_view why) {
+  if (r.is_held()) return answer_held(r);
   const auto path = code ? path_of(r) : std::string();
   r.answered = true;
   auto who = std::exchange(r.who, nobody);
@@ -140,7 +141,7 @@ void machine::answer(request& r, std::int32_t code, std::string_view why) {
 
 /// The node would refuse it, and the connection with it: on every connection again.
 void machine::check_size(request& r) {
-  if (!r.answered && r.size > max_body_bytes_)
+  if (!r.answered && r.lost_call == 0 && r.size > max_body_bytes_)
     answer(r, static_cast<std::int32_t>(zk::err::bad_arguments), "the request exceeds the node's max-request-size");
 }
 
@@ -148,6 +149,8 @@ void machine::pass_deadlines(std::int64_t now_ms) {
   if (now_ms < queue_.earliest_ms()) return;
   auto earliest = INT64_MAX;
   bool closes = false;
+  bool has_unknown_write = false;
+  std::size_t next_held = 0;
   const auto unreachable =
       phase_ == phase::up || refusals_.empty() ? std::string() : "; no node accepts the connection: " + refusals();
   for (std::size_t i = 0; i < queue_.size(); ++i) {
@@ -155,10 +158,15 @@ void machine::pass_deadlines(std::int64_t now_ms) {
     if (r.answered) continue;
     if (r.deadline_ms > now_ms) {
       earliest = std::min(earliest, r.deadline_ms);
+      if (has_unknown_write) stop_write(r);
     } else if (r.what == kind::close) {
       closes = true;
-    } else if (r.what == kind::write && r.call) {
-      answer(r, code::connection_loss, "the deadline passed while the request was in flight");
+    } else if (r.is_held()) {
+      for (; next_held <= i; ++next_held)  // The replies to writes keep their order.
+        if (queue_[next_held].is_held()) answer_held(queue_[next_held]);
+    } else if (r.is_write() && r.has_gone_out()) {
+      answer(r, code::connection_loss, "the deadline passed while the request was in flight" + unreachable);
+      has_unknown_write = has_unknown_write || r.changes_tree();
     } else {
       bool subscribes = r.what == kind::subscribe && r.call;
       answer(r, code::deadline_passed,
@@ -171,6 +179,7 @@ void machine::pass_deadlines(std::int64_t now_ms) {
     }
   }
   queue_.set_earliest(earliest);
+  if (has_unknown_write) lost_since();
   queue_.drop_answered();
   if (closes) end("the application closed the client; no node confirmed the end of the session in time");
 }
@@ -233,10 +242,12 @@ bool machine::fill_openings(word_buffer& out) {
 /// One frame of requests. True if there are more.
 bool machine::fill_requests(word_buffer& out) {
   if (openings_sent_ < openings_.size()) return true;
+  if (is_settling_) return false;
   auto begin = queue_.on_their_way(), end = begin;
   std::size_t words = frame_words, n = 0;
   for (; end < queue_.size() && n < wire::MAX_BATCH_REQUESTS; ++end) {
     auto& r = queue_[end];
+    if (r.is_held()) continue;
     if (!r.answered && r.waited && r.who != nobody && !out_.wanted(r.who)) {
       r.who = nobody;
       if (r.what != kind::close) answer(r, code::cancelled, {});  // the session is to end all the same
@@ -255,9 +266,10 @@ bool machine::fill_requests(word_buffer& out) {
       unsigned k = 0;
       for (auto i = begin; i < end; ++i) {
         auto& r = queue_[i];
-        if (r.answered) continue;
+        if (r.answered || r.is_held()) continue;
         auto to = list[k++];
         r.call = next_call();
+        r.since = node_zxid_;
         to.setCall(r.call), to.setOp(static_cast<std::int32_t>(r.op));
         if (r.what == kind::subscribe) {
           auto body = subscriptions_.request_for(r.reference);
@@ -268,7 +280,7 @@ bool machine::fill_requests(word_buffer& out) {
       }
     });
   queue_.went_out(end - begin);
-  while (queue_.size() && queue_.front().answered && !queue_.front().call) queue_.pop_front();
+  release_answered();
   return queue_.has_unsent();
 }
 

@@ -105,6 +105,10 @@ template <class R>
 kind kind_of(const R&) {
   return traits<R>::what;
 }
-inline kind kind_of(const call& c) { return may_write(c) ? kind::write : kind::read; }
+/// The call of a plug-in may be what has crashed the node.
+inline kind kind_of(const call& c) {
+  if (!c.type.starts_with("troupe.")) return kind::write_once;
+  return may_write(c) ? kind::write : kind::read;
+}
 
 }  // namespace troupe::client

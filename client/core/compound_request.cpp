@@ -68,7 +68,7 @@ void compound_request::create_path(const std::string& path, const std::function<
     if (const auto* znode = std::get_if<created>(&result)) return then(znode->zxid);
     if (failed_with(result, zk::err::node_exists)) return then(0);
     if (failed_with(result, zk::err::no_node)) return create_parent(path, result, again);
-    if (failed_with(result, code::connection_loss)) return again();
+    if (failed_with(result, code::connection_loss) || failed_with(result, code::not_applied)) return again();
     if (!failed_with(result, zk::err::no_auth)) return finish(result);
     run_step(exists{path}, [this, then, denied = result](const step_result& lookup) {
       const auto* found = std::get_if<existing>(&lookup);

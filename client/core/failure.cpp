@@ -20,7 +20,7 @@ constexpr std::int32_t number(zk::err e) { return static_cast<std::int32_t>(e); 
 constexpr std::int32_t not_authenticated = -124;
 constexpr std::int32_t ephemeral_on_local_session = -120;
 
-/// Names as in ZooKeeper's KeeperException; `cancelled` is ours alone.
+/// Names as in ZooKeeper's KeeperException; `cancelled` and `not_applied` are ours alone.
 constexpr explanation explanations[] = {
     {number(zk::err::system_error), "SYSTEMERROR", "the request failed at the node; see the server log"},
     {number(zk::err::runtime_inconsistency), "RUNTIMEINCONSISTENCY",
@@ -56,6 +56,7 @@ constexpr explanation explanations[] = {
      "options::sasl or a certificate"},
     {number(zk::err::quota_exceeded), "QUOTAEXCEEDED", "the request exceeds a quota or limit"},
     {code::cancelled, "CANCELLED", "the request was cancelled; nothing was done"},
+    {code::not_applied, "NOTAPPLIED", "the write was interrupted, and was not applied"},
     {code::too_many, "THROTTLEDOP", "too many requests are outstanding; nothing was done"},
 };
 

@@ -14,8 +14,8 @@ inline constexpr std::chrono::milliseconds time_for_writes{5'000};
 
 /// True for the codes with which a write fails because no node has answered it.
 inline bool is_unanswered(std::int32_t code) {
-  return code == code::connection_loss || code == code::deadline_passed || code == code::closed ||
-         code == static_cast<std::int32_t>(zk::err::session_expired);
+  return code == code::connection_loss || code == code::not_applied || code == code::deadline_passed ||
+         code == code::closed || code == static_cast<std::int32_t>(zk::err::session_expired);
 }
 
 /// Why a write was not made, although its reply is not an error.

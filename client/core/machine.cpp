@@ -93,22 +93,30 @@ std::string machine::refusals() const {
 
 /// What becomes of the requests of a connection that broke.
 void machine::recall_requests() {
+  constexpr std::string_view why = "the connection was lost while the request was in flight";
+  bool settles = true;
   for (std::size_t i = 0; i < queue_.size(); ++i) {
     auto& r = queue_[i];
     r.waited = true;
-    bool was_on_its_way = std::exchange(r.call, 0) != 0;
+    const auto call = std::exchange(r.call, 0);
+    if (call != 0 && r.changes_tree()) {
+      r.lost_call = call;
+      settles = settles && can_settle(r);
+    }
     if (r.answered) continue;
     if (r.what == kind::unsubscribe)
       answer(r, 0, {});  // the next node has not heard of the subscription
-    else if (r.what == kind::write && was_on_its_way)
-      answer(r, code::connection_loss, "the connection was lost while the request was in flight");
+    else if (call != 0 && r.op == zk::op::ask)
+      answer(r, code::connection_loss, why);
   }
-  queue_.recall([](auto& r) { return !r.answered; });
+  if (!settles) give_up_lost_writes(why);
+  queue_.recall([](auto& r) { return !r.is_over(); });
+  release_answered();
 }
 
 bool machine::has_waiting_write() {
   for (std::size_t i = 0; i < queue_.size(); ++i)
-    if (const auto& r = queue_[i]; !r.answered && (r.what == kind::write || r.op == zk::op::call)) return true;
+    if (const auto& r = queue_[i]; !r.answered && (r.is_write() || r.op == zk::op::call)) return true;
   return false;
 }
 
@@ -119,7 +127,10 @@ void machine::expire() {
   for (std::size_t i = 0; i < queue_.size(); ++i) {
     auto& r = queue_[i];
     if (r.answered) continue;
-    if (r.what == kind::write)
+    if (r.lost_call != 0)
+      answer(r, code::connection_loss,
+             "the connection was lost while the write was in flight, and the session has expired");
+    else if (r.is_write())
       answer(r, static_cast<std::int32_t>(zk::err::session_expired), "the session expired before the request was sent");
     else if (r.what == kind::close)
       answer(r, 0, {});  // that is what was wanted
@@ -134,7 +145,7 @@ void machine::refuse_all(std::int32_t code, std::string_view why) {
     if (auto& r = queue_[i]; !r.answered) {
       if (r.what == kind::close)
         answer(r, 0, {});
-      else if (r.call && r.what == kind::write)
+      else if (r.has_gone_out() && r.is_write())
         answer(r, code::connection_loss, why);
       else
         answer(r, code, why);
@@ -154,6 +165,7 @@ void machine::end(std::string_view why) {
 void machine::on_tick(std::int64_t now_ms) {
   if (phase_ == phase::closed || !started_) return;
   pass_deadlines(now_ms);
+  release_answered();
   if (closing_ && !session_ && phase_ != phase::up && !has_waiting_write()) end("the application closed the client");
   switch (phase_) {
     case phase::waiting:
@@ -192,6 +204,13 @@ void machine::prepare_openings() {
   }
   for (auto id : subscriptions_.confirmed())
     openings_.push_back({0, id, zk::op::subscribe, subscriptions_.request_for(id)});
+  // It comes last, so that the subscriptions deliver the changes of a write before the write is answered.
+  const auto since = lost_since();
+  is_settling_ = since != 0;
+  if (!is_settling_) return;
+  opening settle{0, 0, zk::op::settle, {}};
+  jute::writer(settle.body).i64(since);
+  openings_.push_back(std::move(settle));
 }
 
 }  // namespace troupe::client

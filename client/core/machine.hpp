@@ -5,8 +5,8 @@
 ///         subscriptions, the choice of the node to try.
 /// Takes   what is asked; that a dial has succeeded, or a connection broken; that bytes came; whole frames; ticks
 /// Gives   frames to send (`fill`, which gathers everything that has come up into as few as possible), answers, events
-/// Invariants: every request is answered exactly once, unless nobody wants it any more; a write is told `done` only by
-/// the node, and `nothing was done` only if it did not go out, or a stopping node has not read it; what went out is never asked again unless it may be.
+/// Invariants: every request is answered exactly once, unless nobody wants it any more. A write is told `done` only by a node, and
+/// `nothing was done` only if it did not go out, or a node has said so. Only then may a write that went out be sent again.
 /// After `closed` nothing is dialled and every request is refused.
 
 #include <cstdint>
@@ -91,7 +91,8 @@ class machine {
   std::size_t cancel(F&& which) {
     std::size_t n = 0;
     for (auto i = queue_.on_their_way(); i < queue_.size(); ++i)
-      if (auto& r = queue_[i]; !r.answered && r.what != kind::close && r.who != nobody && which(r.who)) {
+      if (auto& r = queue_[i];
+          !r.answered && r.lost_call == 0 && !r.is_held() && r.what != kind::close && r.who != nobody && which(r.who)) {
         answer(r, code::cancelled, "the request was cancelled");
         ++n;
       }
@@ -117,6 +118,10 @@ class machine {
     std::int32_t call = 0;
     std::int64_t subscription = 0;  ///< 0: authentication
     zk::op op = zk::op::auth;
+    std::string body;
+  };
+  struct held_reply {
+    zxid_t zxid = 0;
     std::string body;
   };
 
@@ -164,7 +169,20 @@ class machine {
   void settle(request&, wire::Response::Reader);
   void saw(zxid_t z) {
     if (z > last_zxid_) last_zxid_ = z;
+    if (node_zxid_ != 0 && z > node_zxid_) node_zxid_ = z;
   }
+
+  // ---- settling.cpp: the writes of a broken connection
+  bool can_settle(const request&) const;
+  /// The zxid for `settle`. Returns 0, and forgets the lost writes, if all of them have been answered.
+  zxid_t lost_since();
+  void give_up_lost_writes(std::string_view why);
+  void stop_write(request&);
+  void take_settlement(std::int32_t error, std::string_view body);
+  void take_interrupted_call(std::int64_t now_ms);
+  void answer_held(request&);
+  /// Answers the held writes at the front of the queue, and removes the requests there that are over.
+  void release_answered();
 
   machine_options options_;
   outside& out_;
@@ -181,6 +199,9 @@ class machine {
   std::int32_t timeout_ms_;
   std::size_t max_body_bytes_ = 0;  ///< of a request that the node takes
   zxid_t last_zxid_ = 0;
+  /// The last zxid that this connection has shown. Unlike `last_zxid_`, it cannot stem from data that was lost since. It is 0 if the
+  /// writes of this connection cannot be settled.
+  zxid_t node_zxid_ = 0;
   std::set<std::size_t> refused_by_;             ///< nodes that do not speak our version
   std::map<std::size_t, std::string> refusals_;  ///< what each node answered since one took us
   std::int64_t told_refusals_ms_ = INT64_MIN;    ///< when people were last told
@@ -196,6 +217,9 @@ class machine {
   ring<opening> openings_;
   std::size_t openings_sent_ = 0;
   request_queue queue_;
+  bool is_settling_ = false;                 ///< The reply to `settle` is still to come on this connection.
+  std::map<std::int64_t, held_reply> held_;  ///< By the reference of the write.
+  std::int64_t last_held_ = 0;
   subscriptions subscriptions_;
   std::int32_t last_call_ = 0;
   std::string why_closed_;

@@ -7,9 +7,11 @@
 #include <algorithm>
 
 #include "client/core/codec.hpp"
+#include "client/core/failure.hpp"
 #include "client/core/machine.hpp"
 #include "schema/actor_error.hpp"
 #include "schema/flat_message.hpp"
+#include "schema/settlement.hpp"
 
 namespace troupe::client {
 
@@ -77,6 +79,8 @@ void machine::take_welcome(std::int64_t now_ms, wire::Welcome::Reader w) {
     password_ = view(w.getPassword());  // first: no session without its password if it is malformed
     session_ = w.getSession();
   }
+  // The transactions of a local session do not name it.
+  node_zxid_ = options_.local_session ? 0 : w.getZxid();
   timeout_ms_ = std::max(w.getTimeoutMs(), 3);
   max_body_bytes_ = std::max(w.getMaxRequestBytes(), request_header_bytes) - request_header_bytes;
   options_.sasl ? begin_login() : begin_service(now_ms);
@@ -106,9 +110,12 @@ void machine::take_refused(std::int64_t now_ms, wire::Refused::Reader r) {
 
 /// One of them is what the node does not take: none of them is to be asked again.
 void machine::refuse_on_their_way(std::string_view why) {
-  for (std::size_t i = 0; i < queue_.on_their_way(); ++i)
-    if (auto& r = queue_[i]; r.call && !r.answered && r.what == kind::read)
-      answer(r, static_cast<std::int32_t>(zk::err::bad_arguments), why);
+  for (std::size_t i = 0; i < queue_.on_their_way(); ++i) {
+    auto& r = queue_[i];
+    if (r.call == 0 || r.answered) continue;
+    if (r.what == kind::read) answer(r, static_cast<std::int32_t>(zk::err::bad_arguments), why);
+    if (r.is_write()) r.what = kind::write_once;
+  }
 }
 
 /// The requests without a response were not carried out, so they count as unsent. A write after one that has got CONNECTIONLOSS is
@@ -116,7 +123,7 @@ void machine::refuse_on_their_way(std::string_view why) {
 void machine::take_stopping(std::int64_t now_ms) {
   for (std::size_t i = 0; i < queue_.on_their_way() && !has_lost_write_; ++i) {
     auto& r = queue_[i];
-    if (r.answered && r.call && r.what == kind::write) break;  // Its deadline has passed in flight.
+    if (r.answered && r.call && r.is_write()) break;  // Its deadline has passed in flight.
     r.call = 0;
   }
   lose(now_ms, "the node is stopping");
@@ -165,12 +172,18 @@ bool machine::take_response(std::int64_t now_ms, wire::Response::Reader r) {
     if (at >= sent) return lose(now_ms, "the node sent a reply that matches no request"), false;
   }
   auto& q = queue_[at];
-  if (q.what == kind::write && r.getError() == code::connection_loss) has_lost_write_ = true;
+  if (q.is_write() && r.getError() == code::connection_loss) {
+    if (view(r.getBody()) == wire::interrupted_call) return take_interrupted_call(now_ms), false;
+    has_lost_write_ = true;
+  }
+  // The next connection begins with this login, which the writes that it has overtaken must not get.
+  for (std::size_t i = 0; i < at; ++i)
+    if (queue_[i].is_write()) queue_[i].what = kind::write_once;
   if (!q.answered) settle(q, r);
   subscriptions_.on_told(z);
   if (phase_ != phase::up) return false;
   q.call = 0, q.answered = true;
-  while (queue_.on_their_way() && queue_.front().answered && !queue_.front().call) queue_.pop_front();
+  release_answered();
   return true;
 }
 
@@ -218,7 +231,9 @@ bool machine::take_opening(wire::Response::Reader r) {
   while (at < openings_sent_ && openings_[at].call != r.getCall()) ++at;
   if (at == openings_sent_) return false;
   auto& o = openings_[at];
-  if (!o.subscription) {
+  if (o.op == zk::op::settle) {
+    take_settlement(r.getError(), view(r.getBody()));
+  } else if (!o.subscription) {
     if (r.getError()) return end("the node does not accept the client's credentials"), true;
   } else if (!r.getError()) {
     subscriptions_.on_taken(o.subscription, r.getZxid());

@@ -20,8 +20,9 @@ inline constexpr ticket nobody = ~ticket{0};
 
 /// What may be done with a request when its connection breaks.
 enum class kind : std::uint8_t {
-  read,   ///< ask again
-  write,  ///< nobody knows whether it was done
+  read,        ///< ask again
+  write,       ///< ask the next node whether it was applied, and send it again if it was not
+  write_once,  ///< the same, but never send it again
   auth,
   subscribe,
   unsubscribe,
@@ -34,13 +35,22 @@ struct request {
   bool answered = false;  ///< the asker has been told; if it is on its way, its response is still to come
   bool waited = false;    ///< it has seen a time without a connection
   zk::op op = zk::op::exists;
-  std::int32_t call = 0;  ///< 0: it did not go out
-  std::uint64_t at = 0;   ///< of the body
+  std::int32_t call = 0;       ///< 0: it did not go out
+  std::int32_t lost_call = 0;  ///< The `call` of a write whose connection has broken, until the write is settled.
+  zxid_t since = 0;      ///< The transaction of this write comes after this zxid. 0: no node can settle the write.
+  std::uint64_t at = 0;  ///< of the body
   std::uint32_t size = 0;
   std::int64_t deadline_ms = INT64_MAX;
-  std::int64_t reference = 0;  ///< the subscription, which authentication, or which linearizable read
+  std::int64_t reference = 0;  ///< the subscription, which authentication, which linearizable read, or which held reply
   /// That it was to begin: none of `auth`, whose references count for themselves.
   std::int64_t subscription() const { return what == kind::subscribe ? reference : 0; }
+  bool is_write() const { return what == kind::write || what == kind::write_once; }
+  /// A question for an actor counts as a write, but it has no place in the order of transactions.
+  bool changes_tree() const { return is_write() && op != zk::op::ask; }
+  /// The write has been settled as applied, and its reply waits for the answers to earlier requests.
+  bool is_held() const { return is_write() && reference != 0; }
+  bool has_gone_out() const { return call != 0 || lost_call != 0; }
+  bool is_over() const { return answered && !has_gone_out(); }
 };
 
 class request_queue {
@@ -76,7 +86,7 @@ class request_queue {
   }
   /// Of those that have not gone out, the answered ones leave: they count towards no bound any more.
   void drop_answered() {
-    list_.erase_if([](request& r) { return r.answered; }, sent_);
+    list_.erase_if([](request& r) { return r.is_over(); }, sent_);
     reclaim();
   }
   /// No deadline before this one. May be too early.

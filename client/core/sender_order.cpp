@@ -37,10 +37,10 @@ void sender_order::start_close(std::int64_t now_ms) { start(now_ms, *std::exchan
 
 void sender_order::on_compound_end(std::int64_t now_ms, sender from, std::int32_t code) {
   auto& waiting = lanes_.at(from);
-  // Had these writes not been held, they would have been lost with the connection, instead of being made without the earlier one.
-  if (code == code::connection_loss)
+  // These writes must not be made without the earlier one.
+  if (code == code::connection_loss || code == code::not_applied)
     fail_in(waiting, &held::writes,
-            {code, "the write was not sent, because an earlier upsert or update has failed with CONNECTIONLOSS"});
+            {code::not_applied, "the write was not applied, because an earlier upsert or update was interrupted"});
   while (!waiting.empty()) {
     const auto next = std::move(waiting.front());
     waiting.pop_front();

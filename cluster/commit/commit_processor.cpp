@@ -107,10 +107,12 @@ struct commit_processor::impl {
       preparer.budget,
       {opener, authentication, reads, replies, writes, questions, barrier, proposals, tenants, memory, returning}};
   refused_writes refused{config, clock, state, connections, sessions, pending, writes, replies, preparer.budget};
-  write_completer completer{state,   connections, pending, audit,   opener,
-                            replies, router,      barrier, refused, preparer.budget};
+  recent_results results{state, config.max_recent_result_bytes};
+  write_completer completer{state,  connections, pending, audit,   opener,         replies,
+                            router, barrier,     refused, results, preparer.budget};
   change_publisher publisher{config, state, connections, subscriptions};
-  transaction_applier applier{config.self, service, state, preparer, connections, pending, audit, publisher, completer};
+  transaction_applier applier{config.self, service, state,     preparer, connections,
+                              pending,     audit,   publisher, results,  completer};
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
   delayed_zxid emptied_by{config.empty_container_ms};
   std::size_t first_task = 0;  ///< of `resume`
@@ -329,6 +331,7 @@ void commit_processor::fit_to_free_memory(std::size_t free_bytes, std::size_t re
   impl_->reads.fit_to_free_memory(free_bytes);
   impl_->state.child_names().fit_to_free_memory(free_bytes);
   impl_->preparer.fit_to_free_memory(free_bytes);
+  impl_->results.fit_to_free_memory(free_bytes);
 }
 
 void commit_processor::on_pool(const flow::memory_pool& pool) { impl_->ledger.on_pool(pool); }
@@ -433,6 +436,7 @@ void commit_processor::on_database(std::unique_ptr<tree::database> database, eff
   parts.roles.disconnect_all(fx);
   parts.state.replace(std::move(database));
   parts.publisher.on_tree_replaced();
+  parts.results.restart();
   parts.withdrawals.on_tree_changed(fx);
   parts.state.db().for_each_session([&](session_id session, const tree::database::session_info& info) {
     fx.sessions.push_back({session, info.timeout_ms, true});

@@ -134,13 +134,13 @@ operation_type about(zk::op op) {
     case zk::op::subscribe:
     case zk::op::unsubscribe:
     case zk::op::ask:
+    case zk::op::settle:
       return {by::actor_port};
 
     case zk::op::notification:  // the number of a connection's last operation before its first one
       return {by::none, "SESS"};
     case zk::op::raise_level:
     case zk::op::sasl:
-    case zk::op::settle:
     case zk::op::error:
       return {};
   }

@@ -24,9 +24,10 @@ bool is_of_limits(const change_draft& change) { return !tree::quotas::limited_by
 
 request_view view_of(node_id origin, const forwarded_request& request) {
   static const tree::credentials nobody;
-  return {origin,          request.id,   request.session,
-          request.op,      request.body, request.creds ? *request.creds : nobody,
-          request.pipeline};
+  return {origin,           request.id,
+          request.session,  request.op,
+          request.body,     request.creds ? *request.creds : nobody,
+          request.pipeline, request.is_numbered ? request.xid : 0};
 }
 
 std::string encode(const session_request& request) {
@@ -115,6 +116,10 @@ void preparation::propose(const request_view& request, std::int64_t now_ms, bool
   if (admitted == admission::refused) return pending_.rollback();
   // The former ACLs that a transaction carries do not count against its request: ZooKeeper's transactions have none.
   auto acls = bounded ? txn_.acl_before_bytes(max_session_ephemeral_bytes) : 0;
+  if (request.session != 0 && pending_.level() >= level_since("Transaction.call")) {
+    txn_.call = request.call;
+    txn_.call_op = request.op;
+  }
   shared_bytes payload;
   if (acls <= max_session_ephemeral_bytes)
     payload = txn_.build(request.session, now_ms, request.origin, request.id, drawn_epoch_id, previous_zxid());
@@ -144,6 +149,7 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
   // Writes wait at their own node. This one was in flight when the hold began, or opens a session. The error closes its connection.
   if (is_held_ && !passes_hold(request)) return answer(request, err::session_moved, out);
   if (request.op == zk::op::call || calls(request.op, request.body)) return call(request, now_ms, out);
+  if (request.op == zk::op::settle) return settle(request, now_ms, out);
   switch (about(request.op).by) {
     case service::change:
       single(request, now_ms, out);
@@ -184,6 +190,17 @@ void preparation::sync(const request_view& request, std::vector<prepared>& out) 
   jute::writer reply(record);
   path.data() != nullptr ? reply.ustring(path) : reply.null_buffer();
   answer(request, err::ok, out, std::move(record));
+}
+
+/// The transaction changes nothing. Unlike `owners_`, it outlasts this leadership: the client's former node must apply it before it
+/// serves under another leader, and then closes the connection from which it could still send a write.
+void preparation::settle(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {
+  if (request.session == 0 || pending_.level() < level_since("Transaction.call"))
+    return answer(request, err::unimplemented, out);
+  if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
+  pending_.begin();
+  txn_.changes.push_back({change_draft::kind::check, zk::op::settle, {}, {}, {}});
+  propose(request, now_ms, false, out);
 }
 
 void preparation::session(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {

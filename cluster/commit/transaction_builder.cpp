@@ -105,6 +105,8 @@ shared_bytes transaction_builder::build(session_id session, std::int64_t time_ms
   txn.setRequestId(request_id);
   txn.setEpochId(epoch);
   txn.setPreviousZxid(previous);
+  txn.setCall(call);
+  if (call != 0) txn.setCallOp(static_cast<std::int32_t>(call_op));
   auto list = txn.initChanges(static_cast<unsigned>(changes.size()));
   for (unsigned i = 0; i < changes.size(); ++i) fill(list[i], changes[i]);
   if (!result.empty()) txn.setResult(as_data(result));

@@ -287,6 +287,7 @@ void fill(wire::Zab::Builder out, const message& what) {
                      to.setSession(one.session);
                      to.setXid(one.xid);
                      to.setPipeline(one.pipeline);
+                     to.setIsNumbered(one.is_numbered);
                      to.setOp(static_cast<std::int32_t>(one.op));
                      to.setBody(raw(one.body));
                      if (!one.creds || one.creds->empty()) continue;
@@ -442,6 +443,7 @@ requests read_requests(capnp::List<wire::Request>::Reader list) {
     request.session = in.getSession();
     request.xid = in.getXid();
     request.pipeline = in.getPipeline();
+    request.is_numbered = in.getIsNumbered();
     request.op = static_cast<zk::op>(in.getOp());
     request.body = bytes(in.getBody());
     tree::credentials creds;

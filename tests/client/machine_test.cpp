@@ -114,15 +114,17 @@ TEST_SUITE("client machine") {
     }
   }
 
-  TEST_CASE("writes that were on their way are lost, reads are asked again, what did not go out waits") {
+  TEST_CASE("without a node that settles, writes in flight are lost, reads are asked again, and later writes wait") {
     machine_fixture f;
     f.connect();
     auto w = f.write("/w");
     auto r = f.read("/r");
     f.listen();
-    auto later = f.write("/later");
+    auto behind = f.write("/behind");
     f.lose();
+    auto later = f.write("/later");
     CHECK(f.code(w) == c::code::connection_loss);
+    CHECK(f.code(behind) == c::code::not_applied);
     CHECK_FALSE(f.answered(r));
     CHECK_FALSE(f.answered(later));
     f.connect();

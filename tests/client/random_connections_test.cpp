@@ -128,7 +128,7 @@ void run(std::uint32_t seed) {
     CAPTURE(code);
     CHECK(times <= 1);
     if (code == 0) CHECK(times == 1);
-    if (code == c::code::deadline_passed || code == static_cast<int>(zk::err::session_expired)) CHECK(times == 0);
+    if (code != 0 && code != c::code::connection_loss) CHECK(times == 0);
     if (code == 0) CHECK(world.log[static_cast<std::size_t>(f.answers[t].zxid - model::before) - 1] == path);
   }
   for (auto& [t, path] : reads) CHECK(f.code(t) == 0);

@@ -73,7 +73,7 @@ TEST_CASE("held writes are not made after a lost compound request, or in the nex
   f.add(1, get_data{"b"});
   SUBCASE("lost") {
     f.order.on_compound_end(0, 1, code::connection_loss);
-    CHECK(f.take() == " a:CONNECTIONLOSS b");
+    CHECK(f.take() == " a:NOTAPPLIED b");
   }
   SUBCASE("expired") {
     f.order.on_session_expired();

@@ -1,6 +1,6 @@
 /// What a node says to an actor client (client): frames, and the client's machine behind them, with the decoders of
-/// replies. Whatever comes, every request is answered at most once, and by the end exactly once; a write goes out once
-/// at most, and is told `nothing was done` only if it did not; a subscription is told transactions in ascending order, and
+/// replies. Whatever comes, every request is answered at most once, and by the end exactly once; a write goes out again,
+/// or is told `nothing was done` after it went out, only if a node may have said that it was not applied; a subscription is told transactions in ascending order, and
 /// nothing once it has ended; and after a broken connection it goes on from where it or a response has told it to, so that
 /// nothing is left out. What is told is in proportion to what came.
 ///
@@ -224,7 +224,7 @@ class world final : client::outside {
     std::int64_t subscription;
     bool unwanted;
     bool answered = false, freed = false, went_out = false;
-    bool may_be_unread = false;  ///< A node has said `stopping` since it went out.
+    bool may_be_unread = false;  ///< A node has said `stopping`, or was asked to settle, since it went out.
   };
   struct subscription {
     zxid_t last = 0;
@@ -273,7 +273,9 @@ class world final : client::outside {
       on_their_way_.push_back({r.getCall(), op});
       auto body = text_of(r.getBody());
       if (op == zk::op::subscribe) goes_on(body);
-      if (body.size() != 8) continue;
+      if (op == zk::op::settle)
+        for (auto& q : asked_) q.may_be_unread = true;
+      if (body.size() != 8 || op == zk::op::settle) continue;
       auto& q = asked_.at(static_cast<std::size_t>(jute::reader(body).i32()));
       FUZZ_CHECK(!q.answered && !q.freed && (q.what != kind::write || !q.went_out || q.may_be_unread));
       q.went_out = true;
@@ -308,7 +310,8 @@ class world final : client::outside {
     FUZZ_CHECK(!q.answered && !q.freed, "request " + std::to_string(t) + " is answered twice");
     q.answered = true;
     auto undone = o.code == client::code::deadline_passed || o.code == client::code::closed ||
-                  o.code == client::code::cancelled || o.code == client::code::too_many;
+                  o.code == client::code::cancelled || o.code == client::code::too_many ||
+                  o.code == client::code::not_applied;
     if (q.what == kind::write && !any_code_) {
       FUZZ_CHECK(!undone || !q.went_out || q.may_be_unread, std::to_string(o.code));
       FUZZ_CHECK(o.code || q.went_out);
@@ -424,6 +427,7 @@ word_buffer greeting(fuzz::input& in, unsigned packed) {
     auto welcome = root.initWelcome();
     auto password = in.string();
     welcome.setSession(in.u8()), welcome.setTimeoutMs(in.i32()), welcome.setPassword(data_of(password));
+    welcome.setZxid(packed & 32);
   }
   return flat(m);
 }

@@ -42,6 +42,14 @@ set_tests_properties(library/recipe_promises PROPERTIES LABELS library TIMEOUT 3
   ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;VERSIONS_PLUGIN=$<TARGET_FILE:plugin_versions>")
 troupe_test_needs(library/recipe_promises troupe plugin_versions)
 
+troupe_add_plugin(plugin_fatal_calls fatal_calls.cpp)
+target_compile_options(plugin_fatal_calls PRIVATE -O0)
+troupe_doctest(library_outcomes test_headers SOURCES outcomes.cpp LINK troupe_testing)
+add_test(NAME library/outcomes COMMAND library_outcomes)
+set_tests_properties(library/outcomes PROPERTIES LABELS library TIMEOUT 900
+  ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;FATAL_CALLS_PLUGIN=$<TARGET_FILE:plugin_fatal_calls>")
+troupe_test_needs(library/outcomes troupe plugin_fatal_calls)
+
 set(arguments_custom_actor_tools $<TARGET_FILE:plugin_reporter>)
 troupe_python_tests(library .)
 add_library(library_archive_app OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/release/client/app.cpp)  # gives clang-tidy its compile command

@@ -53,6 +53,7 @@ inline fate fate_of(std::int32_t code) {
       return fate::unknown;
     case client::code::deadline_passed:
     case client::code::cancelled:
+    case client::code::not_applied:
     case client::code::too_many:
     case static_cast<std::int32_t>(zk::err::session_expired):
     case static_cast<std::int32_t>(zk::err::session_moved):

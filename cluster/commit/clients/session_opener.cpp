@@ -155,8 +155,9 @@ void session_opener::accept(connection& client, session_id session, std::int32_t
   client.phase = connection::state::open;
   sessions_.touch(client);
   connections_.send(client, after_reply::keep_open, fx, [&](jute::writer& out) {
-    write_connect_response(out, session, sessions_.password_for_client(session), timeout_ms, client.sent_read_only_flag,
-                           service_.read_only);
+    write_connect_response(out, session, sessions_.password_for_client(session), timeout_ms,
+                           client.sent_read_only_flag || on_actor_port(client.id), service_.read_only);
+    if (on_actor_port(client.id)) out.i64(replica_.zxid());  // Welcome.zxid
   });
 }
 

@@ -1,5 +1,7 @@
 #include "cluster/commit/pipeline/failover.hpp"
 
+#include <unordered_set>
+
 #include "cluster/commit/call.hpp"
 
 namespace troupe::commit {
@@ -64,19 +66,16 @@ void failover::disconnect_overdue(effects& fx) {
 }
 
 void failover::resend_pending_writes(bool same_leader, effects& fx) {
+  std::unordered_set<conn_id> interrupted;
   pending_.for_each([&](std::uint64_t id, const pending_requests::entry& entry) {
     auto* client = connections_.find(entry.conn);
-    if (!client) {
+    if (!client || interrupted.contains(entry.conn)) {
       pending_.settle(id);
       return;
     }
     const auto& request = *client->queue.find(entry.number);
     if (request.op == zk::op::ask && request.request.empty())
       return;  // not forwarded: an actor of this node answers it
-    if (!may_run_again(request)) {
-      pending_.settle(id);
-      return connections_.close(*client, fx);
-    }
     // A later request of this connection has committed, so the old leader handled this one too. It left no transaction,
     // and its outcome was lost with that leader.
     const bool outcome_lost = entry.number < client->last_committed_request;
@@ -85,6 +84,13 @@ void failover::resend_pending_writes(bool same_leader, effects& fx) {
     if (same_leader || outcome_lost || !is_certainly_connected(*client)) {
       pending_.settle(id);
       return connections_.close(*client, fx);
+    }
+    if (!may_run_again(request)) {
+      pending_.settle(id);
+      // ZooKeeper's clients have no code for "not applied".
+      if (request.op != zk::op::call) return connections_.close(*client, fx);
+      interrupted.insert(entry.conn);
+      return completer_.on_interrupted_call(*client, entry.number, fx);
     }
     const bool was_local = client->has_local_session || entry.number < client->upgrade_request;
     writes_.resend(*client, id, was_local ? session_id{0} : client->session, request, fx);

@@ -4,7 +4,7 @@
 ///
 /// The node does know. A write that the old leader committed is in the new leader's history. It is delivered before the
 /// new role, and answered like any write. A write that is not in that history can never commit, so it is resent to the
-/// new leader, in its order.
+/// new leader, in its order. The call of a plug-in is not resent, and the library learns that it was not applied.
 ///
 /// A write is resent only if its client is certainly still connected. A client that has moved to another node must not
 /// find an old write applied after its newer ones.

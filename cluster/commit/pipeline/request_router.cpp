@@ -195,7 +195,8 @@ void request_router::on_request(connection& client, std::int32_t xid, zk::op op,
     return on_ask(client, std::move(ask.request), ask.body, fx);
   }
   const bool is_lone_check = op == zk::op::check && client.is_clickhouse;
-  if (is_for_leader(about(op).by) || is_lone_check)
+  const bool settles = op == zk::op::settle && on_actor_port(client.id);
+  if (is_for_leader(about(op).by) || is_lone_check || settles)
     return on_write(client, {waiting::kind::write, op, xid, {}}, body, fx);
   to_.replies.serve_locally(client, xid, op, body, fx);
 }

@@ -13,6 +13,7 @@ void transaction_applier::apply(const log_record& record, effects& fx) {
   if (origin == self_) completer_.before_apply(transaction.getRequestId(), fx);
   const auto previous = replica_.zxid();
   replica_.apply(record.zxid, transaction, fx.tree_sums);
+  results_.on_applied(transaction);
   if (service_.leads()) preparation_.applied();
   if (replica_.applied_member_change()) preparation_.ensemble.changing = false;
   // A client must see the event of a watch before any reply that shows the change.
@@ -26,7 +27,7 @@ void transaction_applier::apply(const log_record& record, effects& fx) {
 }
 
 /// A write through another node shows that the client has left this node, even if its connection still looks open. The
-/// connection is closed, so that a failover cannot resend its older writes after the newer ones.
+/// connection is closed, so that a failover cannot resend its older writes after the newer ones, or after a `settle`.
 void transaction_applier::disconnect_if_moved(session_id session, node_id origin, effects& fx) {
   if (session == 0 || origin == 0 || origin == self_) return;
   if (auto* client = connections_.find_by_session(session)) connections_.close(*client, fx);

@@ -11,7 +11,7 @@ class transaction_applier {
  public:
   transaction_applier(node_id self, const service_state& service, replica& state, preparation& preparer,
                       connection_table& connections, const pending_requests& pending, const audit_recorder& audit,
-                      change_publisher& publisher, write_completer& completer)
+                      change_publisher& publisher, recent_results& results, write_completer& completer)
       : self_(self),
         service_(service),
         replica_(state),
@@ -20,6 +20,7 @@ class transaction_applier {
         pending_(pending),
         audit_(audit),
         publisher_(publisher),
+        results_(results),
         completer_(completer) {}
 
   void apply(const log_record&, effects&);
@@ -37,6 +38,7 @@ class transaction_applier {
   const pending_requests& pending_;
   const audit_recorder& audit_;
   change_publisher& publisher_;
+  recent_results& results_;
   write_completer& completer_;
 };
 

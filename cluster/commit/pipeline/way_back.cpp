@@ -87,9 +87,9 @@ bool way_back::delays(connection& client, std::string_view frame, effects& fx) {
   in.i32();  // xid
   const auto op = static_cast<zk::op>(in.i32());
   if (!in.ok() || client.phase != connection::state::open || service_.read_only) return false;
-  const bool is_write = is_call(client, op, in.rest())
-                            ? !reads_.is_read_only(decode_call(op, in.rest()))
-                            : (is_for_leader(about(op).by) && op != zk::op::sync) || op == zk::op::check;
+  const bool is_write = is_call(client, op, in.rest()) ? !reads_.is_read_only(decode_call(op, in.rest()))
+                                                       : (is_for_leader(about(op).by) && op != zk::op::sync) ||
+                                                             op == zk::op::check || op == zk::op::settle;
   // A client that closes its session must not hang. The leader's refusal closes the connection, and the session expires later.
   if (!is_write || op == zk::op::close_session) return false;
   // The gateway then keeps a client alive that sends requests instead of pings.

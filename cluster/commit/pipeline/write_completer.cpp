@@ -10,6 +10,7 @@
 #include "cluster/commit/call.hpp"
 #include "cluster/commit/results.hpp"
 #include "cluster/members/members_record.hpp"
+#include "schema/settlement.hpp"
 
 namespace troupe::commit {
 
@@ -43,10 +44,19 @@ void write_completer::on_applied(std::uint64_t id, std::string_view result, effe
   audit_.record_committed(*client, request, replica_.applied(), fx);
   const auto call = call_reply_form_of(request);
   replies_.complete(*client, entry.number, after_reply_to(request.op), fx, [&](jute::writer& out) {
+    if (request.op == zk::op::settle) return write_settlement(out, client->session, request);
     write_reply_header(out, request.xid, replica_.zxid(), zk::err::ok);
     if (request.op == zk::op::reconfig) return write_members(out);
     if (call) return write_call_reply(out, *call, result);
     write_result(out, request.op, replica_.applied());
+  });
+}
+
+void write_completer::on_interrupted_call(connection& client, std::uint64_t number, effects& fx) {
+  client.phase = connection::state::closing;
+  const auto xid = client.queue.find(number)->xid;
+  replies_.complete(client, number, after_reply::close, fx, [&](jute::writer& out) {
+    write_call_outcome(out, xid, replica_.zxid(), {}, connection_loss, wire::interrupted_call);
   });
 }
 
@@ -94,6 +104,12 @@ void write_completer::complete_session_request(connection& client, std::uint64_t
   if (!opener_.on_leaders_answer(client, error, fx)) return;
   client.queue.pop();
   router_.resume(client, fx);
+}
+
+void write_completer::write_settlement(jute::writer& out, session_id session, const waiting& request) const {
+  const auto applied = results_.list(session, jute::reader(request.request).i64());
+  write_reply_header(out, request.xid, replica_.zxid(), applied ? zk::err::ok : connection_loss);
+  if (applied) out.out() += *applied;
 }
 
 /// ZooKeeper answers reconfig with a GetDataResponse of /zookeeper/config.

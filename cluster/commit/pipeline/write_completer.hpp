@@ -9,6 +9,7 @@
 
 #include "cluster/commit/clients/audit_recorder.hpp"
 #include "cluster/commit/clients/session_opener.hpp"
+#include "cluster/commit/pipeline/recent_results.hpp"
 #include "cluster/commit/pipeline/refused_writes.hpp"
 #include "cluster/commit/pipeline/reply_sequencer.hpp"
 #include "cluster/commit/pipeline/request_router.hpp"
@@ -19,7 +20,8 @@ class write_completer {
  public:
   write_completer(const replica& state, connection_table& connections, pending_requests& pending,
                   const audit_recorder& audit, session_opener& opener, reply_sequencer& replies, request_router& router,
-                  read_barrier& barrier, refused_writes& refused, const work_budget& budget)
+                  read_barrier& barrier, refused_writes& refused, const recent_results& results,
+                  const work_budget& budget)
       : replica_(state),
         connections_(connections),
         pending_(pending),
@@ -29,11 +31,15 @@ class write_completer {
         router_(router),
         barrier_(barrier),
         refused_(refused),
+        results_(results),
         budget_(budget) {}
 
   void before_apply(std::uint64_t id, effects& fx) { refused_.before_completion(id, fx); }
   /// The replica has just applied the transaction of request `id`. `result`: the reply of a request type.
   void on_applied(std::uint64_t id, std::string_view result, effects&);
+  /// Tells a client of the actor port that its call will never be applied, and closes the connection after that reply. The caller must
+  /// not send a later write of the connection to the leader.
+  void on_interrupted_call(connection&, std::uint64_t number, effects&);
   void on_outcomes(std::vector<reply_only>, effects&);
   /// Answers the outcomes whose `after` is applied by now. An earlier answer could show a client a state that its node
   /// does not have yet. Each releases the reads behind it, so the budget may leave some for the next step.
@@ -47,6 +53,7 @@ class write_completer {
   void release_first_outcome(effects&);
   void complete_session_request(connection&, std::uint64_t number, zk::err, effects&);
   void write_members(jute::writer&) const;
+  void write_settlement(jute::writer&, session_id, const waiting& request) const;
 
   const replica& replica_;
   connection_table& connections_;
@@ -57,6 +64,7 @@ class write_completer {
   request_router& router_;
   read_barrier& barrier_;
   refused_writes& refused_;
+  const recent_results& results_;
   const work_budget& budget_;
   std::deque<reply_only> outcomes_;
 };

@@ -6,6 +6,13 @@
 
 namespace troupe::commit {
 
+namespace {
+
+/// Only the library asks for the results of its writes, so no node keeps those of other clients.
+std::int32_t call_number(const connection& client, std::int32_t xid) { return on_actor_port(client.id) ? xid : 0; }
+
+}  // namespace
+
 bool write_submitter::submit(connection& client, waiting&& request, std::string_view body, effects& fx) {
   if (!connections_.require_room(client, request.bytes.size() + body.size(), fx)) return false;
   const auto op = request.op;
@@ -18,7 +25,8 @@ bool write_submitter::submit(connection& client, waiting&& request, std::string_
   const auto id = pending_.add(client.id, client.queue.push(std::move(request)));
   if (client.queue.size() == 1) client.pipeline = id;
   const auto session = client.has_local_session ? session_id{0} : client.session;  // the leader knows no local session
-  send_to_leader({settings_.self, id, session, op, body, *client.creds, pipeline_of(client)}, xid, client.creds, fx);
+  send_to_leader({settings_.self, id, session, op, body, *client.creds, pipeline_of(client), call_number(client, xid)},
+                 xid, client.creds, fx);
   return true;
 }
 
@@ -37,7 +45,8 @@ std::uint64_t write_submitter::submit_own(zk::op op, std::string_view body, effe
 
 void write_submitter::resend(const connection& client, std::uint64_t id, session_id session, const waiting& request,
                              effects& fx) {
-  send_to_leader({settings_.self, id, session, request.op, request.request, *request.creds, pipeline_of(client)},
+  send_to_leader({settings_.self, id, session, request.op, request.request, *request.creds, pipeline_of(client),
+                  call_number(client, request.xid)},
                  request.xid, request.creds, fx);
 }
 
@@ -51,8 +60,8 @@ pipeline_id write_submitter::pipeline_of(const connection& client) const {
 void write_submitter::send_to_leader(const request_view& request, std::int32_t xid, const credentials_pointer& creds,
                                      effects& fx) {
   if (service_.leads()) return prepare(request, creds, fx);
-  fx.forward.push_back(
-      {request.id, request.session, xid, request.op, std::string(request.body), creds, request.pipeline});
+  fx.forward.push_back({request.id, request.session, xid, request.op, std::string(request.body), creds,
+                        request.pipeline, request.call != 0});
 }
 
 void write_submitter::prepare(const request_view& request, const credentials_pointer& creds, effects& fx) {
@@ -66,7 +75,8 @@ void write_submitter::prepare(const request_view& request, const credentials_poi
     return backlog_.on_prepared(before, load());
   }
   backlog_.push({request.origin,
-                 {request.id, request.session, 0, request.op, std::string(request.body), creds, request.pipeline}},
+                 {request.id, request.session, request.call, request.op, std::string(request.body), creds,
+                  request.pipeline, request.call != 0}},
                 before);
 }
 

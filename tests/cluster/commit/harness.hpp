@@ -366,6 +366,7 @@ class client {
     auto password = in.buffer();
     CHECK((session == 0 || session::password_fits(session, password)));
     in.boolean();
+    if (session != 0 && on_actor_port(conn_)) in.i64();  // Welcome.zxid
     CHECK(in.done());
     return session != 0;
   }
