@@ -122,13 +122,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no current backup that is known to be restorable"
-          action: "The server log of node troupe_backup_node says why. See docs/troubleshooting.md, Backup messages."
+          action: "`troupe status` says why. See docs/troubleshooting.md, Backup messages."
       - alert: TroupeBackupRepositoryUnavailable
         expr: max by (job) (troupe_backup_repository_available) == 0 unless on (job) min by (job) (troupe_mirror_active) == 1
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The backup repository of {{ $labels.job }} is missing, unreadable, or belongs to another ensemble"
+          summary: "The backup repository of {{ $labels.job }} is missing or unreadable"
           action: "Check its mount or its credentials. If it was never created, or is lost for good, run `troupe backup init`."
       - alert: TroupeBackupUnverified
         expr: min by (job) (troupe_backup_verified_age_seconds) > 172800 or min by (job) (troupe_backup_verified_age_seconds) < 0 unless on (job) min by (job) (troupe_mirror_active) == 1

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "cluster/backup/coordinator.hpp"
-#include "persistence/backup/operations/local_directories.hpp"
 #include "persistence/backup/operations/maintenance.hpp"
-#include "persistence/backup/operations/manual_backup.hpp"
+#include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/worker/after_stop.hpp"
 #include "simulator/backup_process.hpp"
+#include "simulator/recovery/command_machine.hpp"
 
 namespace troupe::sim {
 
@@ -53,36 +53,6 @@ backup::clock_reading clocks_of(const node& n) { return {n.env->monotonic_ms(), 
 
 zxid_t archivable_on(const node& n) { return std::min<zxid_t>(n.processor->database().zxid(), n.zab->commit_point()); }
 
-/// A worker that has never heard of the repository may have nothing that links it to backups without a history id. The worker is then
-/// rightly refused, until the work moves to a node that remembers the repository.
-/// `listed` is what the worker saw, because a backup with an id may have been added since.
-bool lacks_proof(const backup::archive_state& state, const backup::contents& listed, memory_repository& repository) {
-  auto store = repository.inspect();
-  return state.unavailable && !listed.bases.empty() && listed.bases.back().history.id == 0 &&
-         backup::read_repository_id(store) != state.repository_id;
-}
-
-/// What `troupe backup now` sees on the worker's machine.
-class worker_machine final : public backup::local_directories {
- public:
-  explicit worker_machine(backup_process& process) : process_(process) {}
-
-  bool has_repository() const override { return true; }
-  backup::store& repository() override { return process_.repository(); }
-  std::uint32_t repository_location() const override { return 0; }
-  backup::archive_state read_archive_state(const std::filesystem::path&) override { return process_.worker().state(); }
-  void record_repository(const std::filesystem::path&, std::uint64_t, std::uint32_t) override {}
-  backup::node_files open_node(const std::filesystem::path&) override { return process_.files(); }
-  void sync_journal(const std::filesystem::path&) override {}
-  std::int64_t now_ms() override { return process_.now_ms(); }
-  void sleep_ms(std::int64_t) override {}
-  std::uint32_t random() override { return 1; }
-  void warn(const std::string&) override {}
-
- private:
-  backup_process& process_;
-};
-
 }  // namespace
 
 /// The backup actor and the backup process of one node, for one life of that node.
@@ -104,7 +74,7 @@ struct backups::agent {
   std::shared_ptr<backup_process> process;
   backup::archive_state reported;              ///< by that process
   std::map<backup::lane, bool> began_in_calm;  ///< of each task in progress
-  bool began_without_token = false;  ///< the last task of the archive lane, which is the one that reads the lease
+  bool began_without_token = false;  ///< the last task of the archive lane, which is the one that chooses the timeline
 
   // ---- what the checks remember, by the node's clock
   backup::assignment announced;
@@ -263,7 +233,6 @@ void backups::deliver_reports(agent& a) {
       continue;
     }
     a.reported = std::get<backup::archive_state>(report);
-    if (a.reported.lease_token != 0) tokens_.insert(a.reported.lease_token);
     a.coordinator.on_report(*a.job, a.reported, a.host.env->monotonic_ms());
   }
 }
@@ -287,7 +256,8 @@ void backups::run_step(agent& a, backup::lane lane) {
   const auto* listing = dynamic_cast<const backup::listing_check*>(&task);
   const bool listed =
       listing != nullptr && !failure && listing->outcome().found >= backup::listing_check::finding::unchanged;
-  const auto refused_listing = listing != nullptr && failure ? listing->outcome().listing : backup::contents{};
+  const auto token = listed ? listing->outcome().admitted.token : 0;
+  const bool leaves_timeline = token != 0 && !a.began_without_token && token != a.reported.lease_token;
   if (lane == backup::lane::archive && a.reported.busy) world_.count("log archived during long work");
   worker.finish(lane, a.process->now_ms());
   deliver_reports(a);
@@ -296,39 +266,32 @@ void backups::run_step(agent& a, backup::lane lane) {
     tested_in_calm_ |= passed && listed_in_calm_;
     listed_in_calm_ |= listed;
   }
-  if (listing != nullptr && listing->outcome().admitted.is_fork && !a.host.damaged && repository_.is_intact())
+  if (leaves_timeline && nodes_.lineage() == 0 && !a.host.damaged && repository_.is_intact())
     world_.breach("backups_restore", "node " + std::to_string(a.host.id) + " takes its own ensemble for a fork");
   if (listed && at_once) check_.on_listed(a.reported);
   if (listed && at_once && chance_.one_in(4)) check_.restore_reported(a.reported, false);
-  if (failure) judge_failure(a, *failure, refused_listing);
+  if (failure) judge_failure(a, *failure);
+  if (listed && !second_ && !a.reported.other_head.empty() && chance_.one_in(3)) retire_other_head(a);
   advance_worker(a);
 }
 
-void backups::judge_failure(agent& a, const backup::task_failure& failure, const backup::contents& listed) {
-  const bool is_refused = failure.kind == backup::problem_kind::foreign_repository;
-  const bool needs_operator =
-      failure.is_lease_renewed
-          ? replaced_ensemble_ran_ || repository_.ever_disturbed() || tokens_.size() > 1 || a.began_without_token
-          : is_refused && (repository_id_lost_ || lacks_proof(a.reported, listed, repository_));
-  if (needs_operator) {
-    if (calm_) take_over(a);
-    return;
-  }
-  if (is_refused && replaced_ensemble_ran_) return;  // It has added a base backup; the next attempt has to succeed.
+void backups::judge_failure(agent& a, const backup::task_failure& failure) {
   if (failure.kind == backup::problem_kind::disk_space && !calm_) return world_.count("backup lacks disk space");
   if (a.host.damaged || repository_.ever_disturbed() || repository_.misses_removed_object(failure.text, 0)) return;
   world_.breach("backups_restore", "node " + std::to_string(a.host.id) + ": " + failure.text);
 }
 
-/// The operator does what the refusal says.
-void backups::take_over(agent& a) {
-  worker_machine machine(*a.process);
+/// The operator does what the finding says. A replaced ensemble, a lost object or a worker without the token may have left that head.
+void backups::retire_other_head(agent& a) {
+  command_machine machine(world_, chance_());
+  machine.store = repository_.inspect();
+  const auto data = machine.directory_for(a.host.id);
+  machine.records[data] = a.reported;
   try {
-    backup::manual_backup(machine, {.data = small_storage(a.host.id).directory, .take_over = true}).execute();
-    world_.count("repository taken over by hand");
-  } catch (const persistence::storage_error& e) {
-    world_.trace([&] { return std::string("  backup now --take-over fails: ") + e.what(); });
-    if (dynamic_cast<const backup::lease_held*>(&e) != nullptr) repository_.remove_lease();
+    backup::retire_timeline(machine, a.reported.other_head, data);
+    world_.count("timeline retired by hand");
+  } catch (const backup::invalid_request& e) {
+    world_.trace([&] { return std::string("  backup retire fails: ") + e.what(); });
   }
 }
 
@@ -348,20 +311,13 @@ void backups::archive_last_transactions(node_id id, zxid_t applied) {
     process.worker().advance(order, now_ms);
     if (process.complete(backup::lane::archive)) now_ms += settings_.longest_retry_ms;
   }
-  // A node that has not heard of the token cannot tell its own ensemble from a clone.
-  if (!repository_.has_lease_of_other(order.known.lease_token)) check_.on_stopped(process.files(), order.committed);
+  check_.on_stopped(process.files(), order.committed, order.known);
 }
 
-void backups::before_new_ensemble() {
-  check_.judge();
-  replaced_ensemble_ran_ = false;
-  tokens_.clear();
-}
+void backups::before_new_ensemble() { check_.judge(); }
 
 void backups::start_second_ensemble(second_ensemble::data own) {
-  world_.trace(
-      [&] { return std::string(own.is_drill ? "a drill" : "the replaced ensemble") + " runs a backup worker"; });
-  replaced_ensemble_ran_ |= !own.is_drill;
+  world_.trace([] { return std::string("the replaced ensemble runs a backup worker"); });
   second_ = std::make_unique<second_ensemble>(world_, repository_, chance_, settings_, std::move(own));
 }
 
@@ -382,15 +338,8 @@ void backups::end_faults() {
   stop_second_ensemble();
   if (!repository_.ever_disturbed()) return;
   auto store = repository_.inspect();
-  const auto found = backup::read_repository_id(store);
-  // A flipped bit can turn the id into another valid one.
-  const auto knows_other_id = [&](node_id id) {
-    const auto known = recorded_by(id).repository_id;
-    return known != 0 && known != found;
-  };
-  repository_id_lost_ = !found || std::ranges::any_of(nodes_.ids(), knows_other_id);
   // As an operator would, with `troupe backup init`.
-  if (!found) backup::write_repository_id(store, chance_() | 1);
+  if (!backup::read_repository_id(store)) backup::write_repository_id(store, chance_() | 1);
 }
 
 bool backups::has_sound_node() const {

@@ -5,7 +5,6 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "cluster/backup/messages.hpp"
@@ -62,8 +61,8 @@ class backups {
   void advance_worker(agent&);
   void deliver_reports(agent&);
   void run_step(agent&, backup::lane);
-  void judge_failure(agent&, const backup::task_failure&, const backup::contents& listed);
-  void take_over(agent&);
+  void judge_failure(agent&, const backup::task_failure&);
+  void retire_other_head(agent&);
   void archive_last_transactions(node_id, zxid_t applied);
 
   world& world_;
@@ -75,10 +74,7 @@ class backups {
   std::map<node_id, backup::saved_record> saved_;  ///< as in the data directories
   backup::worker_settings settings_;
   std::unique_ptr<second_ensemble> second_;
-  std::set<std::uint64_t> tokens_;  ///< of the lease: several if workers of this ensemble have not heard of each other
   bool injects_faults_;
-  bool replaced_ensemble_ran_ = false;  ///< beside the present one
-  bool repository_id_lost_ = false;
   bool listed_in_calm_ = false;  ///< by a task that began after the last fault and command
   bool tested_in_calm_ = false;  ///< the same
   bool calm_ = false;

@@ -144,7 +144,7 @@ status coordinator::current_status(std::int64_t now_ms) const {
     now.archive.cause = problem_kind::unreachable_here;
   }
   now.healthy = now.worker != 0 && !worker_is_silent(now_ms) && !now.late && now.archive.restorable() &&
-                now.archive.failed_verifications == 0 && now.archive.problem.empty();
+                now.archive.failed_verifications == 0 && now.archive.problem.empty() && now.archive.other_head.empty();
   return now;
 }
 

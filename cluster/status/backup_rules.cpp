@@ -10,9 +10,6 @@ namespace troupe::status {
 
 namespace {
 
-/// /zookeeper with its `quota` and `config`, and the root, which ZooKeeper's count has twice.
-constexpr std::uint64_t znodes_of_empty_tree = 5;
-
 finding no_backups(const ensemble_view& view) {
   const node_commands node(view, command_node(view));
   finding found{"backup-not-configured", severity::info, 0, "no backups are configured"};
@@ -44,8 +41,7 @@ remedy remedy_for(backup::problem_kind cause, node_id id, const node_commands& n
             node.on_node("df -h " + node.data_dir() + " && df -i " + node.data_dir()),
             {action::free_disk_space, {id}}};
   if (cause == backup::problem_kind::foreign_repository)
-    return {"Give each ensemble its own repository. This lists the backups that are there.",
-            node.for_node("backup list")};
+    return {"Give a clone its own repository. This lists the backups that are there.", node.for_node("backup list")};
   if (cause == backup::problem_kind::faulty_operation)
     return {"Correct the command, and restart the node. A corrected permission needs no restart. The server log of " +
                 node_text(id) + " has the details.",
@@ -92,67 +88,39 @@ remedy start_repository(const node_commands& node) {
   return {"If the repository was never created, or is lost for good, create it.", node.for_node("backup init")};
 }
 
-/// Nodes that have lost all disks bootstrap a new ensemble, to which their own backups are foreign.
-std::vector<remedy> remedies_for_foreign_repository(const ensemble_view& view, const backup::status& state, node_id id,
-                                                    const node_commands& node) {
-  const auto separate = remedy_for(state.archive.cause, id, node);
-  const remedy take_over{
-      "Only if the data of this ensemble replaces that of the other one: stop the other one, and take its repository "
-      "over. Its backups stay, but a restore then takes the data of this ensemble by default.",
-      node.for_node("backup now --take-over"),
-      {action::take_over_repository, {id}},
-      true};
-  if (!state.archive.base_name.empty()) return {separate, take_over};
-  const auto* leader = view.report_of(view.leader());
-  const bool is_empty = leader != nullptr && leader->is_complete() && leader->znodes <= znodes_of_empty_tree;
-  remedy restore{std::string("If these nodes have lost their data and started empty, restore it from the repository.") +
-                     (is_empty ? "" : " Writes since that start are lost."),
-                 node.for_node_with_input("restore --replace"),
-                 {action::restore, {id}},
-                 !is_empty};
-  for (const auto& member : view.members.members) {
-    if (view.members.votes(member.id) || !view.is_down(member.id)) continue;
-    const remedy standby{"If these nodes have lost their data, the observer, " + node_text(member.id) +
-                             ", may have later writes than the repository. Start it if it is down, and follow `troupe "
-                             "status` on its machine.",
-                         "",
-                         {action::inspect_node, {member.id}}};
-    restore.text += " Writes that only an observer has are lost.";
-    restore.loses_data = true;
-    return {standby, separate, restore, take_over};
-  }
-  if (is_empty) return {restore, separate};
-  // The other ensemble has renewed its lease, so it has not lost its data.
-  if (state.archive.rival.seen_ms != 0) return {separate, restore, take_over};
-  // A first remedy never loses data.
-  const remedy plan{
-      "If these nodes have lost their data and started empty, restore it from the repository. This prints the plan; "
-      "without --dry-run it restores, and gives up the writes since that start.",
-      node.for_node("restore --replace --dry-run"),
-      {action::restore, {id}}};
-  return {plan, separate, restore, take_over};
+/// The nodes cannot tell which of the two ensembles is the right one.
+finding forked_backups(const std::string& other, node_id id, const node_commands& node) {
+  finding found{"backup-forked", severity::warning, 0,
+                "another ensemble has the timeline " + other +
+                    " in the repository; the backups go on, but a restore needs --timeline"};
+  found.remedies = {
+      {"Compare the timelines. A clone needs its own repository, or no key `backup`.", node.for_node("backup list")},
+      {"If these nodes have lost their data and started empty, restore the other timeline. This prints the plan; "
+       "without --dry-run it restores, and gives up the writes since that start.",
+       node.for_node("restore --replace --dry-run --timeline=" + other),
+       {action::restore, {id}}},
+      {"If this ensemble is the right one, stop the backups of the other one, and retire its timeline. Retention then "
+       "removes those backups.",
+       node.for_node("backup retire " + other),
+       {action::take_over_repository, {id}},
+       true}};
+  return found;
 }
 
 /// Nothing while the backups are current, and also before the first one is due.
-std::optional<finding> backup_failure(const ensemble_view& view, const backup::status& state, node_id id,
-                                      const node_commands& node) {
+std::optional<finding> backup_failure(const backup::status& state, node_id id, const node_commands& node) {
   const auto& archive = state.archive;
   const std::string attention = "backups need attention: ";
   finding found{"backup-failing", severity::warning};
   if (archive.unavailable && archive.cause != backup::problem_kind::disk_space) {
     found.level = severity::critical;
-    if (archive.cause == backup::problem_kind::faulty_operation) {
+    if (archive.cause == backup::problem_kind::faulty_operation ||
+        archive.cause == backup::problem_kind::foreign_repository) {
       found.summary = "backups have stopped: " + archive.problem;
       found.remedies.push_back(remedy_for(archive.cause, id, node));
       return found;
     }
-    if (archive.cause == backup::problem_kind::foreign_repository) {
-      found.summary =
-          attention + (archive.problem.empty() ? "the repository belongs to another ensemble" : archive.problem);
-      found.remedies = remedies_for_foreign_repository(view, state, id, node);
-      return found;
-    }
-    found.summary = attention + "the repository is missing, unreadable, or belongs to another ensemble";
+    found.summary = attention + "the repository is missing or unreadable";
     found.remedies.push_back(remedy_for(archive.cause, id, node));
     found.remedies.push_back(start_repository(node));
   } else if (archive.corrupted || archive.failed_verifications != 0) {
@@ -182,31 +150,12 @@ std::optional<finding> backup_failure(const ensemble_view& view, const backup::s
   return found;
 }
 
-/// A restored or recovered node knows its repository before any worker has read the lease there.
-bool awaits_lease(const backup::archive_state& archive) {
-  return archive.rival.seen_ms != 0 ||
-         (archive.repository_id != 0 && archive.checked_ms == 0 && archive.base_name.empty());
-}
-
-finding paused_backups() {
-  finding found{"backup-paused", severity::warning, 0,
-                "new transactions are not archived yet: the ensemble waits until the previous lease on the repository "
-                "has expired"};
-  found.remedies.push_back(
-      {"This is normal after a restore, a recovery or a reboot of all machines. Backups resume within 30 seconds, or "
-       "within 150 seconds if the ensemble was idle.",
-       "",
-       {action::wait}});
-  return found;
-}
-
 finding late_backups(const backup::status& state, node_id id, const node_commands& node) {
   const auto lag = duration_text(state.lag_ms);
   const bool is_first = state.archive.base_name.empty();
   finding found{is_first ? "backup-absent" : "backup-late", severity::warning};
-  found.summary = is_first
-                      ? "backups are late: this ensemble has taken none yet, " + lag + " after the first transaction"
-                      : "backups are late: the transactions of the last " + lag + " are not in the repository";
+  found.summary = is_first ? "backups are late: this timeline has none yet, " + lag + " after the first transaction"
+                           : "backups are late: the transactions of the last " + lag + " are not in the repository";
   if (state.worker == 0) found.summary += ", and no node takes backups";
   if (is_first && state.archive.busy) found.summary += "; the first base backup is in progress";
   found.remedies.push_back(remedy_for(state.archive.cause, id, node));
@@ -254,10 +203,8 @@ void diagnose_backups(const ensemble_view& view, std::vector<finding>& out) {
                             {"Backups resume once the ensemble has a leader.", "", {action::wait}});
     out.push_back(std::move(found));
   };
-  if (auto found = backup_failure(view, *state, id, node))
-    add(std::move(*found));
-  else if (view.is_serving() && awaits_lease(state->archive))
-    add(paused_backups());
+  if (auto found = backup_failure(*state, id, node)) add(std::move(*found));
+  if (!state->archive.other_head.empty()) out.push_back(forked_backups(state->archive.other_head, id, node));
   if (state->late) add(late_backups(*state, id, node));
   if (state->archive.gaps != 0) out.push_back(archive_gap(*state, node));
 }

@@ -14,7 +14,7 @@ backup_check::backup_check(world& w, ensemble& e, memory_repository& repository)
     : world_(w), nodes_(e), repository_(repository), chance_(w.chance_of("restored moments")) {}
 
 void backup_check::on_listed(const backup::archive_state& state) {
-  const auto end = repository_.end_of_last_log_file();
+  const auto end = repository_.end_of_last_log_file(backup::series_of(state.base_name));
   if (!state.restorable() || end <= state.archived) return;
   world_.count("gap in the archive found");
   if (state.gaps == 0 && state.failed_verifications == 0)
@@ -27,9 +27,14 @@ void backup_check::on_test_passed(const backup::contents& tested) {
   restore(repository_.inspect(), tested, base, tested.end_of(base), true);
 }
 
-void backup_check::on_stopped(const backup::node_files& node, zxid_t committed) {
-  if (repository_.ever_disturbed()) return;
-  const auto all = repository_.inspect().list();
+void backup_check::on_stopped(const backup::node_files& node, zxid_t committed, const backup::archive_state& known) {
+  if (repository_.ever_disturbed() || known.base_name.empty()) return;
+  auto store = repository_.inspect();
+  auto all = store.list(backup::series_of(known.base_name));
+  store.read_leases(all.timelines);
+  // A node that has not heard of the token cannot tell its own timeline from that of its original.
+  const auto& lease = all.timelines[all.series].lease;
+  if (known.lease_token == 0 || (lease && lease->token != known.lease_token)) return;
   backup::node_log log(node);
   const auto id = log.lineage_at(committed).history.id;
   if (all.bases.empty() || id == 0 || all.bases.back().history.id != id || log.is_replaced()) return;
@@ -44,7 +49,7 @@ void backup_check::on_stopped(const backup::node_files& node, zxid_t committed) 
 void backup_check::restore_reported(const backup::archive_state& state, bool verified) {
   if (!state.restorable()) return;
   auto store = repository_.inspect();
-  const auto all = store.list();
+  const auto all = store.list(backup::series_of(state.base_name));
   const bool must_succeed = verified || !repository_.ever_disturbed();
   const auto base = std::find_if(all.bases.begin(), all.bases.end(),
                                  [&](const backup::manifest& m) { return m.name == state.base_name; });
@@ -104,7 +109,7 @@ void backup_check::restore_latest(const backup::store& store, const backup::cont
   } catch (const std::exception&) {
     return;
   }
-  if (reached < repository_.end_of_last_log_file())
+  if (reached < repository_.end_of_last_log_file(all.series))
     breach("a restore silently ends at " + persistence::zxid_text(reached) + ", before the end of the archived log");
 }
 

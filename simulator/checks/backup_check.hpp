@@ -20,7 +20,7 @@ class backup_check {
   /// A restore test has just read the newest backup of this listing.
   void on_test_passed(const backup::contents&);
   /// A node has stopped gracefully. If its log continues its ensemble's archive, nothing may be left to archive.
-  void on_stopped(const backup::node_files&, zxid_t committed);
+  void on_stopped(const backup::node_files&, zxid_t committed, const backup::archive_state& known);
   /// Restores the recovery point and a random earlier moment. `verified`: no damage can have gone unnoticed, so both must succeed.
   /// Otherwise a restore may fail, but must not give another tree.
   void restore_reported(const backup::archive_state&, bool verified);

@@ -8,7 +8,6 @@
 #include <stdexcept>
 
 #include "base/hex.hpp"
-#include "persistence/backup/worker/lease.hpp"
 #include "persistence/store/log_store.hpp"
 
 namespace troupe::sim {
@@ -81,12 +80,13 @@ class memory_repository::connection final : public backup::target {
     std::vector<std::string> names;
     if (!reaches_objects("list")) return names;
     names.reserve(repository_.objects_.size());
-    for (const auto& [name, bytes] : repository_.objects_) names.push_back(name);
+    for (const auto& [name, bytes] : repository_.objects_)
+      if (reliable_ || !repository_.unlisted_.contains(name)) names.push_back(name);
     if (has(faulty_operation::short_listing)) names.resize(std::min(names.size(), repository_.max_listed_));
     return names;
   }
 
-  void wait_for_listing() const override {}
+  void wait_for_listing() const override { repository_.update_listing(); }
 
   void remove(const std::string& name) override {
     before_request_();
@@ -154,23 +154,17 @@ bool memory_repository::misses_pruned_object(const std::string& error, std::uint
 }
 
 std::int64_t memory_repository::lease_end_ms() const {
-  constexpr std::string_view key = "\"expires\":";
-  const auto lease = objects_.find(backup::lease_name);
-  const auto at = lease == objects_.end() ? std::string::npos : lease->second.find(key);
-  return at == std::string::npos ? 0 : std::strtoll(lease->second.c_str() + at + key.size(), nullptr, 10);
+  std::int64_t end_ms = 0;
+  for (const auto& [name, bytes] : objects_)
+    if (const auto lease = backup::is_lease_name(name) ? backup::parse_lease(bytes) : std::nullopt)
+      end_ms = std::max(end_ms, lease->expires_ms);
+  return end_ms;
 }
 
 void memory_repository::copy_from(const memory_repository& other) {
   objects_ = other.objects_;
   keys_ = other.keys_;
 }
-
-bool memory_repository::has_lease_of_other(std::uint64_t token) const {
-  const auto lease = objects_.find(backup::lease_name);
-  return lease != objects_.end() && lease->second.find('"' + to_hex_digits(token) + '"') == std::string::npos;
-}
-
-void memory_repository::remove_lease() { objects_.erase(backup::lease_name); }
 
 bool memory_repository::add_key() {
   if (keys_ && keys_->keys().size() == backup::max_keys) return false;
@@ -228,10 +222,7 @@ void memory_repository::set_faulty_operation(faulty_operation fault) {
   max_listed_ = objects_.size() - 1 + chance_.draw(5);
 }
 
-zxid_t memory_repository::end_of_last_log_file() const {
-  backup::series_id series = 0;
-  for (const auto& [name, bytes] : objects_)
-    if (name.ends_with(".json")) series = std::max(series, backup::series_of(name));
+zxid_t memory_repository::end_of_last_log_file(backup::series_id series) const {
   zxid_t end = 0;
   for (const auto& [name, bytes] : objects_)
     if (const auto piece = backup::parse_log_name(name); piece && piece->series == series)
@@ -268,8 +259,9 @@ void memory_repository::upload(const std::string& name, std::string bytes) {
 }
 
 void memory_repository::store_object(const std::string& name, std::string bytes) {
-  if (name != backup::lease_name) world_.trace([&] { return "  the repository stores " + name; });
+  if (!backup::is_lease_name(name)) world_.trace([&] { return "  the repository stores " + name; });
   if (name.ends_with(".backup") && name.find('_') != std::string::npos) world_.count("base backup with a suffix");
+  if (listing_lags_ && !objects_.contains(name)) unlisted_.insert(name);
   objects_[name] = std::move(bytes);
   ++changes_;
   highest_ever_ = std::max(highest_ever_, last_zxid_in(name));

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -49,6 +50,10 @@ class memory_repository {
   /// Affects the stores of `open`. A short listing has about as many names as there are objects now.
   void set_faulty_operation(faulty_operation);
 
+  /// From now on the stores of `open` list a new object only after a writer has waited, or after `update_listing`.
+  void let_listing_lag() { listing_lags_ = true; }
+  void update_listing() { unlisted_.clear(); }
+
   bool ever_disturbed() const { return disturbed_; }
   bool is_intact() const { return !disturbed_; }
   /// Counts the objects that were stored or removed.
@@ -59,11 +64,8 @@ class memory_repository {
   bool misses_pruned_object(const std::string& error, std::uint64_t since) const;
   /// When the last lease expires, by its writer's clock; 0 if there is none.
   std::int64_t lease_end_ms() const;
-  /// Whether a writer with this token would take the lease for that of a clone.
-  bool has_lease_of_other(std::uint64_t token) const;
-  void remove_lease();
   zxid_t highest_ever_stored() const { return highest_ever_; }
-  zxid_t end_of_last_log_file() const;
+  zxid_t end_of_last_log_file(backup::series_id) const;
   /// Whether an upload went to the empty mount point since the last call.
   bool take_stray_upload() { return std::exchange(stray_upload_, false); }
 
@@ -89,6 +91,8 @@ class memory_repository {
   std::int64_t unmounted_until_ms_ = 0;
   faulty_operation operation_ = faulty_operation::none;
   std::size_t max_listed_ = 0;
+  bool listing_lags_ = false;
+  std::set<std::string> unlisted_;
   bool stray_upload_ = false;
   zxid_t highest_ever_ = 0;
   std::uint64_t downloads_ = 0;

@@ -92,10 +92,7 @@ void recovery_operator::restore() {
     return moment_pruned && (is_a<backup::unreachable_moment>(error) || is_a<backup::archive_gap>(error));
   };
   if (!run("restore", machine, command, is_excused)) return start_ensemble();
-  if (replaces)
-    replace_ensemble(machine, std::move(history), result.mark.text());
-  else if (owns_repository() && chance_.one_in(2))
-    start_drill(machine, history.back().zxid);
+  if (replaces) replace_ensemble(machine, std::move(history), result.mark.text());
   start_ensemble();
 }
 
@@ -220,7 +217,7 @@ void recovery_operator::replace_ensemble(command_machine& machine, log_records h
   backups_.before_new_ensemble();
   if (survivor) backups_.start_second_ensemble(std::move(*survivor));
   before_new_ensemble_();
-  // An ensemble with higher epochs and no backup looks like a later restore. Only the lease refuses it, and half of the seeds have none.
+  // An ensemble with higher epochs and no backup looks like a later restore.
   former_node_ = is_ahead || owns_repository() ? nodes_.at(1).on_disk.live_snapshot() : nullptr;
   world_.count(timeline_.empty() ? "ensemble replaced" : "ensemble replaced again");
   nodes_.begin_lineage(std::move(history), machine.created(), nodes_.at(1).file.members);
@@ -232,11 +229,6 @@ void recovery_operator::replace_ensemble(command_machine& machine, log_records h
   timeline_ = mark;
   snapshot_.reset();
   founded_ms_ = world_.now_ms();
-}
-
-void recovery_operator::start_drill(command_machine& machine, zxid_t zxid) {
-  const auto& [id, device] = *machine.created().begin();
-  backups_.start_second_ensemble({id, device->snapshot(), zxid, machine.records[machine.directory_for(id)], true});
 }
 
 std::optional<second_ensemble::data> recovery_operator::idle_copy_of(node& n) {

@@ -129,24 +129,6 @@ void oracle::require_restorable(backup::store store, bool intact, random_stream&
   }
 }
 
-void oracle::require_branches(backup::store store, const log_records& fork) const try {
-  tree::database expected;
-  std::vector<tree::applied_change> changes;
-  for (const auto& record : fork) persistence::apply_record(expected, record, changes);
-  const auto all = store.list();
-  for (const auto& series : all.each_series())
-    for (const auto& base : series.bases) {
-      const auto end = series.end_of(base);
-      const auto restored = backup::restore(store, series, base, {.zxid = end});
-      if (base.name != all.bases.back().name && (series.series != all.series || end != expected.zxid()))
-        require_tree(restored->tree(), end);
-      else if (tree_hash(restored->tree()) != tree_hash(expected))
-        wrong_loss("the backup " + base.name + " does not lead to the tree of the fork");
-    }
-} catch (const persistence::storage_error& e) {
-  world_.breach("listed_is_restorable", std::string("after a fork: ") + e.what());
-}
-
 void oracle::on_failure(const std::string& command, const std::string& error, bool inputs_intact) const {
   if (inputs_intact) world_.breach("intact_inputs_suffice", command + " fails: " + error);
 }

@@ -49,8 +49,6 @@ class oracle {
   // ---- listed_is_restorable
   /// Restores both ends of each listed range, and a moment in between. Only a corrupted repository may give an error.
   void require_restorable(backup::store, bool intact, random_stream&) const;
-  /// The newest backup leads to the end of `fork`, and so does any other that reaches its zxid. Earlier series hold the original's trees.
-  void require_branches(backup::store, const log_records& fork) const;
 
   // ---- intact_inputs_suffice
   void on_failure(const std::string& command, const std::string& error, bool inputs_intact) const;

@@ -34,6 +34,11 @@ recovery_operator::recovery_operator(world& w, ensemble& e, backups& b, std::fun
 
 void recovery_operator::poll() {
   if (world_.now_ms() < due_ms_ || nodes_.watch().committed().empty()) return;
+  // The operator deals with the finding first. `fork` runs commands beside two heads.
+  if (has_several_heads()) {
+    due_ms_ = world_.now_ms() + 100;
+    return;
+  }
   using self = recovery_operator;
   static constexpr std::array commands{&self::back_up,  &self::back_up,    &self::back_up_other_ensemble,
                                        &self::verify,   &self::prune,      &self::undelete,
@@ -86,14 +91,17 @@ bool recovery_operator::run(const std::string& name, command_machine& machine, c
     world_.count("command failed: " + name);
     const bool intact =
         !machine.store || (repository_.is_intact() && !repository_.misses_pruned_object(e.what(), changes));
-    oracle_.on_failure(name, e.what(), intact && !is_excused(e));
+    oracle_.on_failure(name, e.what(), intact && !is_a<backup::several_heads>(e) && !is_excused(e));
     return false;
   }
 }
 
+bool recovery_operator::has_several_heads() const { return backup::heads_of(listing().timelines).size() > 1; }
+
 bool recovery_operator::owns_repository() const {
   const auto all = listing();
-  return !all.bases.empty() && all.bases.back().timeline == timeline_ && all.bases.back().history.id != 0;
+  return !has_several_heads() && !all.bases.empty() && all.bases.back().timeline == timeline_ &&
+         all.bases.back().history.id != 0;
 }
 
 std::filesystem::path recovery_operator::mount_node(command_machine& machine, node_id id) {
@@ -111,16 +119,11 @@ void recovery_operator::back_up() {
   const auto is_sound = [&] { return !n.damaged && n.on_disk.durable().state().current_epoch != 0; };
   const bool was_ready = is_sound() && owns_repository();
   const auto instance = n.instance;
-  const bool lacked_token = repository_.has_lease_of_other(machine.records[data].lease_token);
   const auto known = was_ready ? persistence::read_commit_point(data, machine.medium_of(data)) : 0;
-  const bool lacked_id = was_ready && *persistence::read_directory(data, machine.medium_of(data)).ensemble_id == 0;
   const auto began_us = world_.now_us();
   const auto may_lag = [&] {
     const bool has_served = n.up && n.role != commit::role::looking && n.turned_us < began_us;
     return !has_served || known < listing().last_listed();
-  };
-  const auto lacks_token = [&] {
-    return lacked_token || repository_.has_lease_of_other(machine.records[data].lease_token);
   };
   bool is_rightly_refused = false;
   const auto command = [&] {
@@ -133,14 +136,6 @@ void recovery_operator::back_up() {
     } catch (const backup::node_lags&) {
       is_rightly_refused = may_lag();
       throw;
-    } catch (const backup::lease_held&) {
-      is_rightly_refused = lacks_token();
-      throw;
-    } catch (const backup::backup_error& e) {
-      // Without its history id, or after a jump of a clock, a node that lags cannot prove that the backups are its own.
-      const bool lacks_proof = lacked_id || world_.times("wall clock jump") != 0;
-      is_rightly_refused = e.kind() == backup::problem_kind::foreign_repository && lacks_proof && may_lag();
-      throw;
     }
   };
   run("backup now", machine, command, [&](const std::runtime_error&) {
@@ -151,15 +146,21 @@ void recovery_operator::back_up() {
 /// A machine of the replaced ensemble still runs its cron job.
 void recovery_operator::back_up_other_ensemble() {
   if (!former_node_ || !owns_repository()) return;
+  memory_repository copy(world_);
+  copy.copy_from(repository_);
   command_machine machine(world_, chance_());
-  machine.store = repository_.inspect();
+  machine.store = copy.inspect();
   const auto data = machine.directory_for(1);
   machine.mount_copy(data, former_node_);
+  const auto own = listing().series;
   try {
     const auto taken = backup::manual_backup(machine, {data}).execute();
-    world_.breach("listed_is_restorable", "another ensemble has added the backup " + taken.name);
-  } catch (const persistence::storage_error&) {
-    world_.count("backup of another ensemble refused");
+    if (backup::series_of(taken.name) == own ||
+        !std::ranges::contains(backup::heads_of(copy.inspect().list_readable().timelines), own))
+      world_.breach("listed_is_restorable", "the backup " + taken.name + " of another ensemble displaces ours");
+    world_.count("backup of another ensemble kept apart");
+  } catch (const persistence::storage_error& e) {
+    world_.trace([&] { return std::string("  the backup of another ensemble fails: ") + e.what(); });
   }
 }
 

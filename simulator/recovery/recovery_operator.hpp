@@ -33,6 +33,7 @@ class recovery_operator {
   void count_request();
   void pass_time(std::int64_t ms);
   backup::contents listing() const { return repository_.inspect().list_readable(); }
+  bool has_several_heads() const;
   bool owns_repository() const;
   std::filesystem::path mount_node(command_machine&, node_id);
   void back_up();
@@ -55,7 +56,6 @@ class recovery_operator {
   std::vector<std::filesystem::path> new_directories(command_machine&);
   bool stops_ensemble();
   void replace_ensemble(command_machine&, log_records history, const std::string& mark);
-  void start_drill(command_machine&, zxid_t);
   std::optional<second_ensemble::data> idle_copy_of(node&);
   void start_ensemble();
 

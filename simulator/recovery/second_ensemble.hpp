@@ -1,5 +1,5 @@
 #pragma once
-/// The backup worker of a second ensemble that has the same repository. That ensemble is idle, so its files stand in for it.
+/// The backup worker of an ensemble that was replaced, and that nobody has stopped. That ensemble is idle, so its files stand in for it.
 
 #include "simulator/backup_process.hpp"
 
@@ -12,7 +12,6 @@ class second_ensemble {
     std::shared_ptr<const disk::image> files;
     zxid_t committed = 0;
     backup::archive_state known{};
-    bool is_drill = false;  ///< it was restored without --drill; otherwise it was replaced, and nobody has stopped it
   };
 
   second_ensemble(world&, memory_repository&, random_stream&, const backup::worker_settings&, data);
@@ -21,16 +20,12 @@ class second_ensemble {
   bool work();
 
  private:
-  bool lease_keeps_drill_out();
-  bool is_superseded();
-
   world& world_;
   memory_repository& repository_;
   data data_;
   disk disk_;
   backup_process process_;
   std::int64_t stops_ms_;
-  std::optional<std::int64_t> first_lease_end_ms_;
 };
 
 }  // namespace troupe::sim

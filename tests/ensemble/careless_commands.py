@@ -41,7 +41,7 @@ class Minorities(CarelessTest):
         e = self.boot_empty_and_stop()
         self.assert_restore_fails("start the nodes", self.file(1))
         self.assertEqual(self.set_aside(1), [])
-        printed = e.tool("restore", self.file(1), "--yes", "--accept-data-loss")
+        printed = e.tool("restore", self.file(1), "--yes", "--accept-data-loss", "--timeline=original")
         e.start(1, 2, 3)
         e.wait_for_service(2, 3)
         never(lambda: e.mode(1), "node 1 serves")
@@ -55,7 +55,7 @@ class Minorities(CarelessTest):
     def test_a_restore_on_each_machine_makes_one_ensemble(self):
         e = self.boot_empty_and_stop()
         for node in 1, 2, 3:
-            e.tool("restore", self.file(node), "--yes", "--accept-data-loss")
+            e.tool("restore", self.file(node), "--yes", "--accept-data-loss", "--timeline=original")
         e.start(1, 2, 3)
         e.wait_for_service(1, 2, 3)
         self.assertEqual(sorted(e.modes(1, 2, 3).values()), ["follower", "follower", "leader"])

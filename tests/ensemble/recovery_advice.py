@@ -66,17 +66,12 @@ class Restores(CarelessTest):
         e.mark_new(1)
         e.start(1)
         self.create(1, "/on-the-empty-tree")
-        status = wait_for_status(self.file(1), lambda now: "--take-over" in str([one["remedies"] for one in now["findings"]]),
-                                 "status knows of the backups and of the write")
-        command = shlex.split(status["findings"][0]["remedies"][0]["command"])[1:]
+        command = shlex.split(wait_for_finding(self.file(1), "backup-forked")["remedies"][1]["command"])[1:]
         self.assertIn("Plan: restore", e.tool(*command))
         command.remove("--dry-run")
-        # The former lease lasts until this test ends it, or for as long as a node waits at most.
-        lease = self.repository / "lease.json"
-        lease.write_text("")
         e.tool(*command, "--yes")
-        self.assertEqual(wait_for_finding(self.file(1), "backup-paused")["severity"], "warning")
-        lease.unlink()
+        # The timeline of the empty tree is left.
+        e.tool(*shlex.split(wait_for_finding(self.file(1), "backup-forked", "timeline t")["remedies"][2]["command"])[1:])
         self.archive(1, "/archived/again")
         wait_for_status(self.file(1), lambda now: now["state"] == "healthy", "the backups have resumed")
 
@@ -111,15 +106,12 @@ class Restores(CarelessTest):
         held.touch()
         self.addCleanup(held.unlink, missing_ok=True)
         e.tool("restore", self.file(1), "--replace", "--yes")
-        lease = self.repository / "lease.json"
-        lease.unlink()  # Otherwise the new ensemble would wait for its end.
         client = self.client(1)
-        e.wait_for(lambda: client.set("/archived", b"") and "gap" in harness.run("backup", "list", place)[1], "the new timeline has a log file")
+        e.wait_for(lambda: client.set("/archived", b"") and "no base backup yet" in harness.run("backup", "list", place)[2], "the new timeline has a log file")
         harness.close_client(client)
         self.assertIn("1 backup intact, 0 failed", e.tool("backup", "verify", "--all", place))
         e.stop(1, 2)
         held.unlink()
-        lease.unlink()
         e.start(1)
         e.tool("recover", self.file(1), "--yes", "--use=data", "--ignore-lease")
         self.archive(1, "/recovered")

@@ -121,19 +121,18 @@ class Rejoining(ChangingTest):
         self.create(2, "/later")
         self.check_one_tree((1, 2, 3), "/kept", "/later")
 
-    def test_after_a_start_with_new_beside_the_backups_the_first_remedy_restores_the_data(self):
+    def test_after_a_start_with_new_beside_the_backups_a_remedy_restores_the_data(self):
         e = self.begin_with_backups()
         for node in 1, 2, 3:
             e.kill(node)
             e.wipe(node)
             e.mark_new(node)
         e.start(1, 2, 3)
-        remedies = wait_for_finding(self.file(1), "backup-failing", "another ensemble")["remedies"]
-        self.assertIn("troupe restore --replace", remedies[0]["command"], remedies)
-        self.assertNotIn("--take-over", json.dumps(remedies))
+        self.create(1, "/on-the-empty-tree")
+        command = wait_for_finding(self.file(1), "backup-forked")["remedies"][1]["command"]
         programs = self.enterContext(tempfile.TemporaryDirectory())
         os.symlink(os.path.abspath(shutil.which(harness.EXECUTABLE)), os.path.join(programs, "troupe"))
-        subprocess.run(remedies[0]["command"] + " --yes", shell=True, check=True, stdout=subprocess.DEVNULL,
+        subprocess.run(command.replace("--dry-run", "--yes"), shell=True, check=True, stdout=subprocess.DEVNULL,
                        env=dict(os.environ, PATH=f"{programs}:{os.environ['PATH']}"), timeout=harness.PATIENCE_S)
         self.check_one_tree((1, 2, 3), "/kept")
 

@@ -1,8 +1,7 @@
-"""Nodes never start anew beside their backups, take another ensemble's repository, or give up their data for a restore that cannot end."""
+"""Nodes never start anew beside their backups, displace another ensemble's backups, or give up their data for a restore that cannot end."""
 
 import re
 import shutil
-import socket
 import subprocess
 
 import harness
@@ -110,7 +109,7 @@ class ManualBackups(CarelessTest):
 
 
 class Clones(CarelessTest):
-    def test_a_clone_at_other_addresses_takes_an_expired_lease_only_on_request(self):
+    def test_a_clone_at_other_addresses_succeeds_a_stopped_original_only_on_request(self):
         e = self.begin_with_backups(2)
         lease = self.repository / "lease.json"
         e.wait_for(lease.exists, "production has the lease")
@@ -119,40 +118,14 @@ class Clones(CarelessTest):
             shutil.copytree(e.data(node), e.path(node, "copy"))
             e.configure(node, {"data-dir": '"copy"'})
             e.list_in_file(node, {1: e.peer_port(4), 2: e.peer_port(5)})
-        # The second start finds the new addresses in its transaction log.
-        for path in "/staging", "/staging-again":
-            log = e.server_log().from_now()
-            e.start(1, 2)
-            self.create(1, path)
-            log.wait_for("members at other addresses")
-            e.stop(1, 2)
         e.start(1, 2)
-        finding = wait_for_finding(self.file(1), "backup-failing", f"attention: members at other addresses (1={e.peer_address(1)} on ")
-        self.assertIn("--take-over", str(finding["remedies"]))
-        self.assertNotIn("backup init", str(finding["remedies"]))
-        self.assertNotIn("/staging", e.tool("tree", f"--repository={self.repository}"))
-        e.wait_for_service(1, 2)
-        e.tool("backup", "now", self.file(1), "--take-over")
-        self.archive(1, "/moved")
-
-    def test_a_clone_of_a_standalone_node_on_another_host_does_not_take_the_repository(self):
-        e = self.begin_with_backups(1)
-        lease = self.repository / "lease.json"
-        e.wait_for(lease.exists, "production has the lease")
-        e.stop(1)
-        text, count = re.subn(f' on {socket.gethostname()}"', ' on production"', lease.read_text())
-        self.assertEqual(count, 1)
-        lease.write_text(text)
-        shutil.copytree(e.data(1), e.path(1, "copy"))
-        e.configure(1, {"data-dir": '"copy"'})
-        e.start(1)
         self.create(1, "/staging")
-        wait_for_finding(self.file(1), "backup-failing", " on production) last used this repository")
-        self.assertNotIn("/staging", e.tool("tree", f"--repository={self.repository}"))
-        e.tool("backup", "now", self.file(1), "--take-over")
+        wait_for_finding(self.file(1), "backup-forked", "timeline original")
+        self.assertIn("several current timelines", harness.run("tree", f"--repository={self.repository}")[2])
+        e.tool("backup", "retire", "original", self.file(1))
         self.archive(1, "/moved")
 
-    def test_a_clone_that_a_recovery_has_shrunk_does_not_take_the_repository(self):
+    def test_a_clone_that_a_recovery_has_shrunk_does_not_succeed_its_original(self):
         e = self.begin_with_backups(2)
         e.wait_for((self.repository / "lease.json").exists, "production has the lease")
         e.stop(1, 2)
@@ -163,8 +136,7 @@ class Clones(CarelessTest):
         wait_for_finding(self.file(1), "no-quorum")
         e.tool("recover", self.file(1), "--yes", "--ignore-lease")
         self.create(1, "/staging")
-        wait_for_finding(self.file(1), "backup-failing", "members at other addresses")
-        self.assertNotIn("/staging", e.tool("tree", f"--repository={self.repository}"))
+        wait_for_finding(self.file(1), "backup-forked", "timeline original")
 
 
 class Restores(CarelessTest):

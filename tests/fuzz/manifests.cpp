@@ -1,12 +1,11 @@
 /// The texts of a backup repository: manifests, proofs, labels, names and key files. What is accepted must survive being written and
 /// read again. A manifest without a checksum is valid, so mutations reach its fields, and the second reading has the right checksum.
-/// The input is also read as the repository id, and as a lease, which may delay the backups only for a limited time.
+/// The input is also read as the repository id, as a lease and as a retirement.
 
 #include "persistence/backup/ownership/lineage.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/manifest.hpp"
 #include "persistence/backup/repository/sealing.hpp"
-#include "persistence/backup/worker/lease.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/memory_file.hpp"
 
@@ -33,7 +32,7 @@ class text_target final : public backup::target {
   const std::filesystem::path& scratch() const override { return scratch_; }
   void put(const std::filesystem::path&, const std::string&) override { FUZZ_CHECK(false); }
   backup::fetched get(const std::string&) const override { return {file_.path(), false}; }
-  std::vector<std::string> list() const override { return {backup::lease_name, backup::repository_id_name}; }
+  std::vector<std::string> list() const override { return {backup::lease_name(0), backup::repository_id_name}; }
   void remove(const std::string&) override { FUZZ_CHECK(false); }
   std::string place(const std::string& name) const override { return name; }
 
@@ -45,18 +44,10 @@ class text_target final : public backup::target {
 void check_lease_and_id(std::string_view text) {
   const backup::store repository(std::make_unique<text_target>(text), std::nullopt);
   if (const auto id = backup::read_repository_id(repository)) FUZZ_CHECK(*id != 0);
-
-  constexpr std::int64_t now_ms = 1'000'000;
-  const auto longest_ms = backup::lease_duration_ms(backup::idle_interval_ms);
-  const backup::lease_claim claim{.timeline = "a"};
-  backup::archive_state known;
-  const auto first = backup::check_foreign_lease(repository, claim, known, now_ms);
-  FUZZ_CHECK(first.remaining_ms >= 0);
-  FUZZ_CHECK(first.remaining_ms <= longest_ms);
-  known.rival = first.rival;
-  const auto later = backup::check_foreign_lease(repository, claim, known, now_ms + longest_ms);
-  FUZZ_CHECK(!later.renewed);
-  FUZZ_CHECK(later.remaining_ms == 0);
+  if (const auto lease = backup::parse_lease(text))
+    FUZZ_CHECK(backup::parse_lease(to_json(*lease, 0)).value().expires_ms == lease->expires_ms);
+  if (const auto retired = backup::parse_retirement(text))
+    FUZZ_CHECK(backup::parse_retirement(to_json(*retired)).value().last == retired->last);
 }
 
 void fuzz_one(std::string_view text) {

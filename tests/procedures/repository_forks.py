@@ -34,6 +34,11 @@ class RepositoryForks(Scenario):
     def backup_now(self, ensemble):
         return "backup", "now", self.repository, f"--data={ensemble.data(ensemble.leader())}/troupe"
 
+    def retire(self, ensemble, timeline):
+        ensemble.wait_for(lambda: self.troupe("backup", "list", self.repository).count(", current") == 2, "there are two heads")
+        self.assertIn("several current timelines", harness.run("restore", self.repository, f"--into={self.folder}/refused")[2])
+        self.troupe("backup", "retire", timeline, self.repository)
+
     def assert_restores(self, expected, *options):
         into = tempfile.mkdtemp(dir=self.folder)
         self.troupe("restore", self.repository, f"--into={into}", *options)
@@ -56,6 +61,7 @@ class RepositoryForks(Scenario):
         self.production.up()
         self.create(self.production, "/app/after")
         self.troupe(*self.backup_now(self.production))
+        self.retire(self.production, "original")
         self.assert_restores(["shared", "after"])
         self.assert_restores(["shared", "undone1", "undone2"], "--timeline=original")
         self.troupe("backup", "verify", "--all", self.repository)
@@ -63,38 +69,32 @@ class RepositoryForks(Scenario):
     def test_scheduled_backups_go_on_after_a_rollback(self):
         self.roll_back_two_epochs()
         self.production.up()
-        self.archive(self.production, "after")
-        self.troupe(*self.backup_now(self.production), "--take-over")
+        self.create(self.production, "/app/after")
+        self.retire(self.production, "original")
         self.archive(self.production, "later")
         self.production.wait_for_metric(1, "backup_healthy", equal=1)
         self.assert_restores(["shared", "after", "later"])
-        self.assertRegex(self.troupe("backup", "list", self.repository), r"timeline original: .*\ntimeline t0001\w+: .*\n$")
+        self.assertRegex(self.troupe("backup", "list", self.repository), r"timeline original: .*\ntimeline t8001\w+: .*\n$")
 
-    def test_a_clone_gets_the_repository_only_on_request_and_after_production_has_stopped(self):
+    def test_a_clone_writes_its_own_timeline_and_succeeds_production_only_on_request(self):
         clone = self.machines(flags=self.flags)
         for node in clone.nodes:
             DiskSnapshot(self.production, node).copy_to(clone, node)
         clone.up()
         self.create(clone, "/app/test")
-        self.assertIn("holds the lease", harness.run(*self.backup_now(clone), "--take-over")[2])
-        clone.wait_for_metric(1, "backup_repository_available", equal=0)
-        self.assert_restores(["shared"])
-
-        self.archive(self.production, "real")
+        self.create(self.production, "/app/real")
         self.production.stop()
-        self.troupe(*self.backup_now(clone), "--take-over")
+        self.retire(clone, "original")
         self.archive(clone, "promoted")
         self.assert_restores(["shared", "test", "promoted"])
         self.assert_restores(["shared", "real"], "--timeline=original")
 
-    def test_a_single_clone_keeps_out_of_the_repository_and_backs_up_into_its_own(self):
+    def test_a_single_clone_does_not_succeed_production_and_can_back_up_into_its_own_repository(self):
         self.production.stop()
-        (self.folder / "repository/lease.json").unlink(missing_ok=True)  # As if it had expired.
         single = self.machines(flags=self.flags, size=1)
         DiskSnapshot(self.production, 1).copy_to(single, 1)
         single.up()
-        single.server_log(1).wait_for("the repository has backups of another ensemble")
-        self.assertIn("must not change the backups", harness.run("backup", "prune", f"--zoo-cfg={single.path(1, 'zoo.cfg')}", *self.flags)[2])
+        single.wait_for(lambda: self.troupe("backup", "list", self.repository).count(", current") == 2, "there are two heads")
         single.stop()
         harness.new_repository(self.folder / "new")
         self.repository = f"--repository={self.folder}/new"

@@ -169,7 +169,6 @@ class Service(MachinesTest):
         for node in self.machines.nodes:
             log = self.machines.journal(node).removeprefix(earlier[node])
             self.assertIn("SIGTERM: stopping", log)
-            self.assertNotRegex(log, "--take-over|lease on the repository to expire")
 
     def test_writes_that_an_outage_kept_from_the_repository_are_restored(self):
         self.start(1)

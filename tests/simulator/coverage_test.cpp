@@ -115,11 +115,11 @@ event_names command_events() {
           "log archived at a graceful stop",
           "worker of a replaced ensemble writes",
           "backup key changed",
-          "backup of another ensemble refused",
+          "backup of another ensemble kept apart",
           "ensemble replaced again",
           "fork starts a timeline",
           "faulty operation reported",
-          "clone kept out of the repository",
+          "two writers report each other",
           "moment restored"};
 }
 

@@ -88,7 +88,7 @@ class SecuredEnsemble(harness.Ensemble):
 
     def _up(self, settings):
         settings = dict(settings or {})
-        # All nodes get a new address below. A repository that they had used before would then need `backup now --take-over`.
+        # All nodes get a new address below. A repository that they had used before could then get a second timeline.
         late = {"backup": settings.pop("backup")} if self.name != "127.0.0.1" and "backup" in settings else {}
         connect = super()._up(settings)
         if not self.keeps_root_locked:

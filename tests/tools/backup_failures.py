@@ -1,7 +1,6 @@
 """Scheduled backups neither stop nor lose data silently: under other settings, and when the worker, a file or the mount is lost."""
 import ctypes
 import fcntl
-import json
 import os
 import pathlib
 import select
@@ -59,7 +58,7 @@ class ScheduledBackups(harness.CommandTest):
 
     def wait_for_archive(self, zxid):
         def reached():
-            ends = [file.stem.split("-")[1] for file in self.files("*-*.log") + self.files("*-*.json") if file.stem[0] == "0"]
+            ends = [file.stem.split("-")[-1] for file in self.files("*0*-0*.log") + self.files("*0*-0*.json")]
             return any(int(end, 16) >= zxid for end in ends)
         self.wait_until(f"{zxid:#x} is archived", reached)
 
@@ -184,8 +183,8 @@ class DamagedRepository(ScheduledBackups):
         self.ensemble.mark_new(1)
         self.restart()
         place = f"--dir={self.ensemble.directory}"
-        wait_for_finding(place, "backup-failing")
-        self.assertIn("backups: the repository holds backups of another ensemble, or from before", self.ensemble.tool("status", place))
+        self.client()
+        self.assertIn("--timeline=original", str(wait_for_finding(place, "backup-forked")["remedies"]))
 
     def test_a_missing_mount_is_not_taken_for_a_new_repository(self):
         self.start()
@@ -614,7 +613,7 @@ class Identity(ScheduledBackups):
     def back_up(self, node, *options):
         return self.ensemble.tool("backup", "now", *options, f"--data={self.ensemble.data(node)}", f"--repository={self.repository}")
 
-    def test_staging_with_a_later_epoch_and_a_trimmed_log_is_refused(self):
+    def test_staging_with_a_later_epoch_and_a_trimmed_log_gets_its_own_timeline(self):
         self.start()
         self.archive(self.client(), b"production")
         self.ensemble.kill(1)
@@ -623,13 +622,12 @@ class Identity(ScheduledBackups):
         self.addCleanup(staging.close)
         staging.down()
         staging.tool("recover", f"--data={staging.data(1)}", "--in-place")
-        (self.repository / "lease.json").unlink(missing_ok=True)
         staging.configure(1, self.settings)
         self.restart()
-        self.wait_for_log("another ensemble", unless=lambda: self.files("*.backup") != bases)
-        self.assertEqual(self.files("*.backup"), bases)
-        prune = ("backup", "prune", f"--config-file={staging.path(1, 'node.conf')}", "--dry-run")
-        self.wait_until("its cron job is refused too", lambda: "Nothing was removed" in harness.run(*prune)[2])
+        file = f"--config-file={staging.path(1, 'node.conf')}"
+        wait_for_finding(file, "backup-forked")
+        staging.tool("backup", "prune", file, "--keep=1")
+        self.assertEqual(self.files("0*.backup"), bases)
 
     def test_a_backup_of_a_crashed_leader_has_nothing_uncommitted(self):
         self.start_without_schedule()
@@ -707,44 +705,6 @@ class Keys(ScheduledBackups):
         self.wait_until("the finding", self.has_finding)
         self.set_keys("ab", "other")
         self.wait_until("its end", lambda: not self.has_finding())
-
-
-class RestoreDrill(ScheduledBackups):
-    def test_it_takes_the_repository_only_on_request_and_after_the_original_has_stopped(self):
-        self.start()
-        client = self.client()
-        self.archive(client)
-        self.wait_for_restore_test()
-        drill = harness.Ensemble(1, {"ballast": "false"})
-        self.addCleanup(drill.close)
-        drill.down()
-        drill.tool("restore", f"--repository={self.repository}", f"--into={drill.data(1)}", "--replace")
-        drill.configure(1, self.settings)
-        bases = self.files("*.backup")
-
-        def start_drill_and_see_it_refused():
-            log = drill.server_log().from_now()
-            drill.up()
-            log.wait_until(lambda text: "--take-over" in text or self.files("*.backup") != bases, "a refusal, or a backup", **LONG_WAIT)
-            self.assertEqual(self.files("*.backup"), bases)
-
-        start_drill_and_see_it_refused()
-        by_hand = ("backup", "now", f"--config-file={drill.path(1, 'node.conf')}")
-        self.assertIn("holds the lease", drill.tool(*by_hand, "--take-over", check=False))
-        self.archive(client, b"the original goes on")
-        self.wait_for_metric("backup_healthy", equal=1)
-
-        harness.close_client(client)
-        self.ensemble.down()
-        drill.down()
-        lease = self.repository / "lease.json"
-        lease.write_text(json.dumps({**json.loads(lease.read_text()), "expires": 1}))
-        start_drill_and_see_it_refused()
-        self.assertIn("belongs to another ensemble", drill.tool(*by_hand, check=False))
-        drill.tool(*by_hand, "--take-over")
-        self.ensemble = drill
-        self.archive(self.client())
-        self.wait_for_metric("backup_healthy", equal=1)
 
 
 if __name__ == "__main__":

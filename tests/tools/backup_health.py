@@ -1,5 +1,4 @@
 """Backups are healthy only if a restore would be complete, and an operation of the repository that does not work is named."""
-import shutil
 import unittest
 
 import harness
@@ -41,19 +40,11 @@ class FaultyOperations(ScheduledBackups):
         self.wait_for_metric("backup_archived_zxid", at_least=client.set("/", b"").mzxid)
         self.wait_for_metric("backup_healthy", equal=1)
 
-    def test_a_put_that_does_not_overwrite_is_a_finding_and_gives_the_repository_to_no_copy(self):
+    def test_a_put_that_does_not_overwrite_is_a_finding(self):
         self.start_with(put=f"test ! -f {self.repository}/%f && cp %p {self.repository}/%f")
         client = self.client()
         self.assertEqual(self.wait_for_failure("does not overwrite")["severity"], "warning")
         self.wait_for_metric("backup_archived_zxid", at_least=self.archive(client, b"production"))  # It needs the base backup too.
-        self.wait_until("the first lease", lambda: self.files("lease.json"))
-        self.ensemble.kill(1)
-        shutil.copytree(self.ensemble.data(1), self.ensemble.path(1, "copy"))
-        self.ensemble.configure(1, {"data-dir": '"copy"'})
-        self.restart()
-        self.client().set("/", b"staging")
-        self.assertEqual(self.wait_for_failure("backups have stopped")["severity"], "critical")
-        self.assertIn("production", self.ensemble.tool("tree", f"--repository={self.repository}"))
 
     def test_a_lease_that_cannot_be_renewed_is_a_finding(self):
         fails = self.write("", "fails")

@@ -99,10 +99,11 @@ class ByHand(OneNode):
         first = self.back_up()
         self.back_up_value(b"abandoned")
         self.stop()
-        mark = re.search(r"--restore-id=(\S+),", self.output_of(*restore, f"--backup={first}", f"--into={self.data}", "--replace"))[1]
+        self.output_of(*restore, f"--backup={first}", f"--into={self.data}", "--replace")
         self.node.up()
         self.client = self.connect()
         newest = self.back_up_value(b"current")
+        mark = newest.split("-")[0]
         self.assertEqual(re.findall(r"(?m)^timeline (\S+):", self.output_of("backup", "list", restore[1])), ["original", mark])
         for timeline, value in (("original", "abandoned"), (mark, "current")):
             printed = self.output_of(*restore, f"--timeline={timeline}", f"--into={self.dir}/{value}")
@@ -111,7 +112,7 @@ class ByHand(OneNode):
                 self.assertIn(f'/a "{value}"', self.output_of("tree", f"--data={self.dir}/{directory}"))
         into = f"--into={self.dir}/refused"
         self.assert_fails((*restore, into, "--timeline=typo"), "original", mark)
-        self.assert_fails((*restore, into, "--timeline=original", f"--to-zxid=0x{newest[9:]}"), f"--timeline={mark}")
+        self.assert_fails((*restore, into, "--timeline=original", f"--to-zxid=0x{newest[-16:]}"), f"--timeline={mark}")
 
     def test_a_dry_run_refuses_what_the_real_run_refuses_and_neither_changes_anything(self):
         self.client.create("/a/lost")
@@ -169,7 +170,7 @@ class Drill(harness.CommandTest):
         write()
         for node in (1, 2):
             ensemble.server_log(node).wait_for("the key `backup` is ignored")
-        for command in (("now", "--take-over"), ("prune", "--keep=1"), ("init",)):
+        for command in (("now",), ("retire", "original"), ("prune", "--keep=1"), ("init",)):
             self.assertIn("restore drill", harness.run("backup", *command, f"--config-file={ensemble.path(3, 'node.conf')}")[2])
         ensemble.down()
         self.assertEqual(files_in(store), before)

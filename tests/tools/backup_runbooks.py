@@ -1,5 +1,5 @@
 """Runs the shell blocks of docs/backup.md and of undelete as they are written. tests/release/disaster_runbooks.py has the rest of docs/disaster.md,
-and tests/tools/snapshot_command.py has the block with curl."""
+tests/tools/snapshot_command.py has the block with curl, and tests/tools/backup_timelines.py retires a timeline."""
 import re
 import subprocess
 import unittest
@@ -49,7 +49,6 @@ class Runbooks(ScheduledBackups):
         self.follow("List, verify and take backups by hand")
         self.follow("Turn on backups")
         self.follow("Pin a backup")
-        self.follow("Give the repository to another ensemble")
 
         undo_deletion, undo_write = self.blocks.pop("Undo a deletion or a bad write")
         client.delete("/app", recursive=True)
@@ -63,7 +62,7 @@ class Runbooks(ScheduledBackups):
         self.follow("Size of the repository")
 
         elsewhere = {"A node is down", "A disk is full", "No quorum", "Restore the ensemble", "Restore into a directory",
-                     "In containers", "A backup as one file", "Encryption and key rotation"}
+                     "In containers", "A backup as one file", "Two ensembles in one repository", "Encryption and key rotation"}
         self.assertEqual(set(self.blocks), elsewhere, "no test runs these blocks")
 
 

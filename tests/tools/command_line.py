@@ -79,7 +79,7 @@ class CommandLine(harness.CommandTest):
     def test_a_missing_subcommand_gets_the_choices_that_the_help_lists(self):
         self.assert_refused(harness.run("member"), "subcommand is required", "list, add, remove")
         self.assert_refused(harness.run("member", f"--dir={self.dir}"), "before any option", "list, add, remove")
-        self.assert_refused(harness.run("backup"), "prune, pin, unpin, init (`troupe backup --help`)")
+        self.assert_refused(harness.run("backup"), "prune, retire, pin, unpin, init (`troupe backup --help`)")
 
     def test_an_unknown_subcommand_is_named(self):
         self.assert_refused(harness.run("upp"), "'upp'", "cli, status, why, top")

@@ -66,7 +66,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         os.remove(foreign.path(1, "data", "restored"))
         foreign.configure(1, {**self.settings, "ensemble": '"%s"' % self.manifests()[0]["ensemble"]})
         foreign.up()
-        foreign.server_log().wait_for("is of another ensemble")
+        harness.wait_until(lambda: list(self.repository.glob("t*-base-*.json")), "the foreign ensemble has its own timeline")
         return foreign
 
     def replace(self, node, executable):
@@ -83,7 +83,7 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         return zxid
 
     def wait_for_log_file(self, zxid):
-        harness.wait_until(lambda: any(int(file.stem[17:], 16) >= zxid for file in self.repository.glob("*.log")), "%#x is archived" % zxid)
+        harness.wait_until(lambda: any(int(file.stem[17:], 16) >= zxid for file in self.repository.glob("0*.log")), "%#x is archived" % zxid)
 
     def roll_back_after_a_new_worker(self):
         """Nodes 1 and 2 run this release, and one of them archives while node 3 is down."""
@@ -99,8 +99,11 @@ class BackupsAcrossReleases(harness.EnsembleTest):
         self.wait_for_log_file(self.write_through(1))
         for base in self.manifests():
             subprocess.run([FORMER, "backup", "verify", "--repository=%s" % self.repository, self.key, base["name"]], check=True)
+        # The former release must not take the later timeline of the foreign ensemble for the only one.
+        tree = subprocess.run([FORMER, "tree", "--repository=%s" % self.repository, self.key], check=True, capture_output=True, text=True)
+        self.assertIn("/1-", tree.stdout)
 
-    def test_they_go_on_at_every_step_and_refuse_a_foreign_ensemble(self):
+    def test_they_go_on_at_every_step_beside_a_foreign_ensemble(self):
         harness.wait_until((self.repository / "proof.json").exists, "the former release has tested a backup")
         first = self.manifests()[0]["name"]
         harness.EXECUTABLE = TODAY
@@ -114,18 +117,20 @@ class BackupsAcrossReleases(harness.EnsembleTest):
                 zxid = self.write_through(node)
                 for upgraded in range(1, node + 1):
                     self.ensemble.wait_for_metric(upgraded, "backup_archived_zxid", at_least=zxid)
-                self.assertIn("another ensemble", foreign.tool("backup", "now", "--config-file=" + foreign.path(1, "node.conf"), check=False))
+                self.assertIn("another ensemble", foreign.tool("backup", "now", "--config-file=" + foreign.path(1, "node.conf")))
 
         upgrade(1, 2)
         self.roll_back_after_a_new_worker()
         upgrade(1, 2, 3)
         stop_writing()
         self.wait_for_log_file(self.write_through(3))
+        place = ("--repository=%s" % self.repository, self.key)
+        foreign.down()
+        self.ensemble.tool("backup", "retire", next(self.repository.glob("t*-base-*.json")).name.split("-")[0], *place)
         for node in self.ensemble.nodes:
             self.ensemble.wait_for_metric(node, "backup_healthy", equal=1)
         self.assertIn(self.manifests()[-1]["history"].split()[0], pathlib.Path(self.ensemble.data(1), "members").read_text())
         self.assertEqual(len(self.manifests()), 1)
-        place = ("--repository=%s" % self.repository, self.key)
         self.assertNotIn("gap", self.ensemble.tool("backup", "list", *place))
         self.ensemble.tool("backup", "verify", *place, first)
         self.assertIn("/3-", self.ensemble.tool("tree", *place))

@@ -19,16 +19,20 @@ epoch_t last_epoch_of(const contents& all, const manifest& base) {
   return std::max(base.epoch, epoch_of(base.name == all.bases.back().name ? all.last_listed() : all.end_of(base)));
 }
 
+bool names_series(const restore_request& request) {
+  return !request.base_name.empty() || !request.timeline.empty() || request.mark.series;
+}
+
 series_id requested_series(const contents& all, const restore_request& request) {
   const auto& id = request.mark;
-  auto series = request.base_name.empty() ? series_of_timeline(all, request.timeline) : series_of(request.base_name);
-  if (!id.series) return series;
+  if (!id.series)
+    return request.base_name.empty() ? series_of_timeline(all, request.timeline)
+                                     : all.seen_from(request.base_name).series;
+  // Earlier releases name only the counter.
   for (const auto& base : all.every_base())
-    if (series >> 32 != id.series) series = series_of(base.name);
-  if (series >> 32 != id.series)
-    throw invalid_request("the repository no longer has the timeline of the restore id " + id.text() +
-                          "; start this node on an empty data-dir");
-  return series;
+    if (const auto series = series_of(base.name); series == id.series || series >> 32 == id.series) return series;
+  throw invalid_request("the repository no longer has the timeline of the restore id " + id.text() +
+                        "; start this node on an empty data-dir");
 }
 
 void require_older_than_id(const contents& all, const manifest& base, const restore_id& id) {
@@ -78,9 +82,11 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   if (request_.mark.has_malformed_epoch())
     throw invalid_request("the restore id " + request_.mark.text() +
                           " has no valid epoch; copy it from the first command's output");
+  if (!names_series(request_)) await_only_head(env);
   request_.when.known_archived = known_archived_zxid(env, request_.configured_data);
   all_ = list_known_repository(env, request_.configured_data,
                                request_.when.allow_gap || !request_.base_name.empty() || !request_.timeline.empty());
+  if (!names_series(request_)) require_one_head(all_);
   if (request_.drill && !request_.mark.empty() && !request_.mark.drill)
     throw invalid_request("the restore id " + request_.mark.text() +
                           " is not that of a drill; use the id that the first `restore --drill` printed");
@@ -109,9 +115,9 @@ ensemble_restore::ensemble_restore(environment& env, restore_request request)
   }
   if (request_.into.empty()) return;
   const bool asks_for_everything = !request_.when.zxid && !request_.when.time_ms && request_.base_name.empty();
-  if (asks_for_everything && !request_.when.allow_gap && all_.has_log_of_later_series())
-    throw archive_gap(
-        "the newest timeline has log files, but no base backup yet or any more, so its writes cannot be restored");
+  if (asks_for_everything && !request_.when.allow_gap &&
+      (all_.last_of_unfinished_successor() != 0 || all_.timelines.at(all_.series).is_retired()))
+    throw archive_gap("the newest timeline has no base backup yet or any more, so its writes cannot be restored");
   require_older_than_id(all_, base_, request_.mark);
   for (const auto& directory : request_.into) {
     if (!request_.node_runs) env.require_usable(directory, request_.replace);
@@ -280,7 +286,7 @@ restore_result ensemble_restore::fill(const std::vector<std::filesystem::path>& 
       id.drill = request_.drill;
       id.zxid = result.point.zxid;
       id.epoch = epoch_;
-      if (!all_.other_bases.empty()) id.series = all_.series >> 32;
+      if (!all_.other_bases.empty()) id.series = all_.series;
     }
     auto founded = branch_from(parent, result.point.zxid, id, epoch_);
     result.mark = founded.mark;

@@ -5,7 +5,9 @@
 
 #include "base/text.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
+#include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/read_back.hpp"
 
 namespace troupe::backup {
@@ -16,7 +18,7 @@ namespace {
 /// successful `put` the place is not empty, so a second failure is a real one.
 void make_listable(store& place) try { place.file_names(); } catch (const unreadable_file& listing) {
   try {
-    place.put_text("troupe-repository.txt", "This is a backup repository of Troupe.\n");
+    place.put_text(last_file_name, last_file_text);
   } catch (const unreadable_file& upload) {
     throw unreadable_file(std::format("{}; {}", listing.what(), upload.what()));
   }
@@ -52,17 +54,41 @@ retention override_retention(retention configured, std::size_t keep, std::option
   return configured;
 }
 
-retention_plan prune_repository(environment& env, const retention& rule, bool dry_run) {
-  const auto all = env.repository().list();
+retention_plan prune_repository(environment& env, const retention& rule, bool dry_run,
+                                const std::filesystem::path& data) {
+  const auto all = list_own_head(env, data);
   auto plan = plan_retention(all, rule, env.now_ms());
   if (!plan.expired.empty() || (rule.keep_log != 0 && !plan.unneeded_log.empty()))
     require_intact_survivor(env.repository(), all, plan);
-  if (!dry_run) plan.expired = env.repository().prune(rule, env.now_ms());
+  if (!dry_run) plan.expired = env.repository().prune(rule, env.now_ms(), all.series);
   return plan;
 }
 
-std::string pin_backup(store& repository, const std::string& name) {
-  const auto all = repository.list();
+void retire_timeline(environment& env, const std::string& name, const std::filesystem::path& data) {
+  const auto all = env.repository().list_readable();
+  const auto heads = heads_of(all.timelines);
+  const auto name_of_head = [&](series_id head) { return timeline_name_of(all, head); };
+  const auto found = std::ranges::find(heads, name, name_of_head);
+  if (found == heads.end())
+    throw invalid_request(std::format("the repository has no current timeline '{}'; it has {}", name,
+                                      heads.empty() ? "none" : joined(heads, ", ", name_of_head)));
+  const auto own = recorded_series(env, data);
+  if (heads.size() == 1) {
+    // A clone has passed for the successor of this node's ensemble.
+    if (!own || own == *found || !all.timelines.contains(*own) || !all.timelines.at(*own).has_manifest)
+      throw invalid_request(name +
+                            " is the only current timeline. To make another one current, give the --config-file of a "
+                            "node that has written that one");
+    env.repository().remove_file(retirement_name(*own));
+  }
+  if (own == *found)
+    env.warn(name + " is the timeline of this node, and becomes current again while its backups go on");
+  env.repository().retire(*found, all.timelines.at(*found).as_of_now());
+}
+
+std::string pin_backup(environment& env, const std::string& name, const std::filesystem::path& data) {
+  auto& repository = env.repository();
+  const auto all = name.empty() ? list_own_head(env, data) : repository.list_readable();
   auto wanted = name.empty() && !all.bases.empty() ? all.bases.back().name : name;
   if (!std::ranges::contains(all.every_base(), wanted, &manifest::name))
     throw invalid_request(std::format("there is no backup{} in the repository; `troupe backup list` prints the names",

@@ -1,5 +1,5 @@
 #pragma once
-/// The decisions of `troupe backup prune`, `pin`, `unpin` and `init`.
+/// The decisions of `troupe backup prune`, `retire`, `pin`, `unpin` and `init`.
 
 #include "persistence/backup/operations/environment.hpp"
 #include "persistence/backup/repository/retention.hpp"
@@ -11,11 +11,13 @@ retention override_retention(retention configured, std::size_t keep, std::option
 /// A backup that was corrupted since its last restore test has no mark, and must not drive out the last intact one, or its log.
 /// Throws corrupted_file.
 void require_intact_survivor(const store&, const contents&, const retention_plan&);
-/// Returns what was removed, or what would be.
-retention_plan prune_repository(environment&, const retention&, bool dry_run);
+/// Returns what was removed, or what would be. Here and below, `data` is that of known_repository.hpp.
+retention_plan prune_repository(environment&, const retention&, bool dry_run, const std::filesystem::path& data = {});
+/// Throws invalid_request unless the timeline is a head, and another head or the node's own timeline is left.
+void retire_timeline(environment&, const std::string& name, const std::filesystem::path& data = {});
 
 /// An empty name stands for the newest backup. Returns the name. Throws invalid_request if there is no such backup.
-std::string pin_backup(store&, const std::string& name);
+std::string pin_backup(environment&, const std::string& name, const std::filesystem::path& data = {});
 /// Throws invalid_request if the backup is not pinned.
 void unpin_backup(store&, const std::string& name);
 

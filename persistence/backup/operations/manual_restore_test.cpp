@@ -24,7 +24,7 @@ void request_restore_test(environment& env) {
 void record_corruption(environment& env, const manifest& base, test_findings& findings) {
   try {
     // The worker may have merged log files while the tests were running.
-    const auto all = env.repository().list_readable().of_series(series_of(base.name));
+    const auto all = env.repository().list_readable().seen_from(base.name);
     mark_corrupted_files(env.repository(), all, base, findings);
   } catch (const persistence::storage_error& e) {
     env.warn(std::string("the corrupted files are not marked in the repository: ") + e.what());
@@ -69,7 +69,7 @@ contents up_to_end_of(const manifest& base, contents all) {
 
 tested_backup test_backup(environment& env, const contents& current, zxid_t known_archived, const std::string& name,
                           test_findings& findings, const progress& told, const std::function<bool()>& was_cancelled) {
-  const auto all = name.empty() ? current : current.of_series(series_of(name));
+  const auto all = name.empty() ? current : current.seen_from(name);
   const bool is_current = all.series == current.series;
   const auto base = base_to_test(all, name);
   judge_gaps(env, all, base, is_current ? known_archived : 0, findings);

@@ -27,8 +27,8 @@ epoch_t first_epoch(const std::vector<known_epoch>& sources, std::int64_t now_ms
 
 known_epoch known_epoch_of(const store& from, const contents& all) {
   epoch_t epoch = 0;
-  for (const auto& series : all.each_series())
-    epoch = std::max({epoch, series.bases.back().epoch, epoch_of(series.last_listed())});
+  for (const auto& base : all.every_base()) epoch = std::max(epoch, base.epoch);
+  for (const auto& [series, state] : all.timelines) epoch = std::max(epoch, epoch_of(state.last));
   try {
     return {epoch, std::max(all.bases.back().last_ms, end_time_ms(from, all, coverage_of(all).ranges.back()))};
   } catch (const persistence::storage_error&) {

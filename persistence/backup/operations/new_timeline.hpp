@@ -15,6 +15,12 @@ class invalid_request : public std::runtime_error {
   using runtime_error::runtime_error;
 };
 
+/// Two ensembles have written to the repository, and only the operator can choose between their timelines.
+class several_heads : public invalid_request {
+ public:
+  using invalid_request::invalid_request;
+};
+
 /// No base backup leads to the requested moment.
 class unreachable_moment : public invalid_request {
  public:

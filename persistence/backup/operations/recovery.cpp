@@ -6,6 +6,7 @@
 #include "base/hex.hpp"
 #include "base/resident_memory.hpp"
 #include "persistence/backup/operations/replacement_input.hpp"
+#include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/new_history.hpp"

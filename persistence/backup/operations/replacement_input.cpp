@@ -5,6 +5,7 @@
 #include "base/clock.hpp"
 #include "cluster/backup/coordinator.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/directory/directory_state.hpp"
 
 namespace troupe::backup {
@@ -44,15 +45,21 @@ repository_view view_repository(environment& env, const std::filesystem::path& c
   }
   try {
     auto& from = env.repository();
-    view.lease = read_lease_term(from);
+    member_addresses members;
+    for (const auto& directory : data)
+      members.append_range(addresses_of(state_of_directory(env, {.data = directory}).members));
+    view.lease = read_lease_term(from, members);
     const auto known_archived = known_archived_zxid(env, configured_data);
-    const auto all = from.list_readable();
+    auto all = from.list_readable();
+    const bool has_head = std::ranges::any_of(data, [&](const auto& one) { return choose_own_head(env, one, all); });
     for (const auto& problem : all.problems) env.warn(problem);
-    view.once_held = std::max(known_archived, all.last_listed());
+    view.once_held = std::max({known_archived, all.last_listed(), all.last_of_unfinished_successor()});
     if (!all.bases.empty()) view.last_epoch = known_epoch_of(from, all);
     // Files whose manifest is lost still show epochs that the new ensemble must not use again.
-    view.last_epoch.epoch =
-        std::max(view.last_epoch.epoch, epoch_of(std::max(all.last_listed(), known_archived_zxid(env, {}))));
+    view.last_epoch.epoch = std::max(view.last_epoch.epoch, epoch_of(known_archived_zxid(env, {})));
+    for (const auto& [series, state] : all.timelines)
+      view.last_epoch.epoch = std::max(view.last_epoch.epoch, epoch_of(state.last));
+    if (!has_head) require_one_head(all);
     all.require_newest();
     if (all.bases.empty()) {
       if (!all.problems.empty()) throw corrupted_file(all.problems.back());
@@ -79,7 +86,7 @@ void await_lease_expiry(environment& env, lease_term term, std::int64_t surveyed
   auto end_ms = end_of(term, surveyed_ms);
   for (;; env.sleep_ms(pause_ms)) {
     const auto now_ms = env.now_ms();
-    const auto latest = read_lease_term(env.repository());
+    const auto latest = read_lease_term(env.repository(), term.watched);
     if (latest.expires_ms != 0 && latest != term) {
       if (std::min(latest.written_ms, now_ms) > survivors_end_ms)
         throw std::runtime_error(

@@ -55,7 +55,10 @@ undelete_history::undelete_history(environment& env, undelete_request request)
     : env_(env),
       request_(std::move(request)),
       store_(env.repository()),
-      all_(without_marked_files(list_known_repository(env, request_.configured_data, older_backup_will_do(request_)))) {
+      all_(list_known_repository(env, request_.configured_data, older_backup_will_do(request_))) {
+  if (request_.timeline.empty() && request_.base_name.empty() && !choose_own_head(env, own_data(), all_))
+    require_one_head(all_);
+  all_ = without_marked_files(std::move(all_));
   if (all_.bases.empty() && !request_.copies)
     throw invalid_request("undelete: the repository has no base backup yet, or only corrupted ones");
 }
@@ -114,7 +117,7 @@ bool undelete_history::may_end_before_moment() try {
            base.history.id == request_.target_id;
   };
   if (std::ranges::none_of(all_.bases, may_be_of_target)) return false;
-  if (!request_.timeline.empty() && request_.timeline != timelines_of(all_).back().name) return false;
+  if (!request_.timeline.empty() && request_.timeline != timeline_name_of(all_, all_.series)) return false;
   if (when.zxid) return *when.zxid > archived();
   return when.time_ms && end_time_ms(store_, all_, coverage_of(all_).ranges.back()) <= *when.time_ms;
 } catch (const backup_error& e) {
@@ -144,7 +147,7 @@ void undelete_history::wait_for(zxid_t needed, const own_transaction& own, runni
   const auto awaited = all_.log.empty() && request_.data.empty() ? needed : own.last;
   while (!reaches(awaited) && ensemble.monotonic_ms() < deadline_ms) {
     ensemble.idle_ms(500);
-    all_ = without_marked_files(store_.list());
+    all_ = without_marked_files(list_own_head(env_, own_data()));
     if (all_.bases.empty())
       throw std::runtime_error("the repository no longer lists a base backup; check `troupe backup list`");
   }

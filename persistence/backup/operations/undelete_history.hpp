@@ -62,6 +62,9 @@ class undelete_history {
   void replay_deletion(undelete_plan&, const deletion_visitor&, const progress& = no_progress) const;
 
  private:
+  const std::filesystem::path& own_data() const {
+    return request_.data.empty() ? request_.configured_data : request_.data;
+  }
   bool may_end_before_moment();
   undelete_plan state_in_repository(const progress& told) const;
   void wait_for(zxid_t needed, const own_transaction& own, running_ensemble& ensemble);

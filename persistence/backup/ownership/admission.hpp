@@ -1,15 +1,11 @@
 #pragma once
-/// Who may write to a backup repository. Scheduled backups and `troupe backup now` follow the same rules.
+/// Into which timeline a node writes. Scheduled backups and `troupe backup now` follow the same rules.
 ///
-/// The repository belongs to the history of its newest base backup and the log after it. The writer's relation to that history decides:
-///
-///   same, ancestor, descendant   continues the backups, once it has caught up
-///   fork, or restored from it    starts a new timeline
-///   foreign, or superseded       starts one only on the operator's word
-///   unknown                      see earlier_releases.hpp
-///
-/// A clone of an idle ensemble is its descendant, so the caller also has to check that no other owner is alive (worker/lease.hpp).
+/// The data of a clone equals that of a rebooted original, so no writer decides who owns the repository. It continues a timeline only if
+/// its node has that timeline's token, which no copy inherits (archive_file.hpp), and if its history continues the archived one.
+/// Any other writer begins its own timeline, and retires those that it seems to succeed (repository/heads.hpp).
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,13 +14,18 @@
 
 namespace troupe::backup {
 
+/// Begins the mark of an ensemble that `troupe recover` has made.
+inline constexpr auto recovered_prefix = "recovered-";
+
 struct write_request {
   node_files node;
   zxid_t committed = 0;
   archive_state recorded{};  ///< what the node's ensemble knows of its backups
-  bool by_hand = false;
-  bool take_over = false;  ///< the operator states that the repository is now this ensemble's
-  bool new_key = false;    ///< the operator states that the repository's key is lost
+  member_addresses members{};
+  std::uint64_t new_token = 1;  ///< random
+  bool is_last = false;   ///< the writer adds nothing after `committed`: it works by hand, or its node has stopped
+  bool new_key = false;   ///< the operator states that the repository's key is lost
+  bool may_adopt = true;  ///< false: another writer has claimed the timeline without a lease first
 };
 
 struct archived_transaction {
@@ -33,32 +34,40 @@ struct archived_transaction {
   bool surely_committed = false;  ///< false for a base backup, which an earlier release may have taken by hand
 };
 
-struct admission {
+/// Where the archive of a timeline ends.
+struct archive_end {
   struct corrupted_piece {
     log_piece piece;
     std::string problem;
   };
 
-  node_history writer;
-  series_id series = 0;  ///< of the writer's files
-  bool new_timeline = false;
-  bool is_fork = false;   ///< the new timeline comes from a clone or a rollback, and not from a restore
-  zxid_t archived = 0;    ///< as in `comparison`; 0 for a new timeline
-  bool confirmed = true;  ///< false: the node is admitted only on the operator's word, or has yet to catch up
-  zxid_t must_reach = 0;  ///< the node lags behind the repository until it has committed this transaction
-  std::optional<archived_transaction> end;
-  std::vector<corrupted_piece> corrupted;  ///< log files after `end`, which have to be written again
+  zxid_t archived = 0;    ///< as in `comparison`
+  zxid_t must_reach = 0;  ///< the node lags behind the timeline until it has committed this transaction
+  std::optional<archived_transaction> end{};
+  std::vector<corrupted_piece> corrupted{};  ///< log files after `end`, which have to be written again
 };
 
-/// Only reads. Throws persistence::storage_error, with the remedy, if the node must not write.
+/// For a new timeline, `archived` is the end of the parent that it continues, or 0.
+struct admission : archive_end {
+  node_history writer{};
+  series_id series = 0;
+  std::uint64_t token = 0;
+  bool new_timeline = false;  ///< the series has no base backup yet
+  bool adopts = false;        ///< the series has no lease, so a worker has to claim it first
+  bool confirmed = true;      ///< false: the node lags, and may not write to the series
+  std::vector<inherited_series> parents{};
+  member_addresses members{};
+  std::map<series_id, retirement> succeeded{};  ///< to be retired once the series has a base backup
+};
+
+/// Only reads. Throws persistence::storage_error, with the remedy, if the node belongs to a drill or lacks the key.
 admission admit(const store&, const contents&, std::optional<std::uint64_t> repository_id, const write_request&);
 
-/// A base backup takes minutes. Lists the series of `admitted` again, and throws persistence::storage_error if another ensemble has
-/// completed a base backup since the admission.
+/// Backups by hand share a series without a lease, and take minutes. Lists the series of `admitted` again, and throws
+/// repository_changed if another history has added a base backup since the admission.
 contents list_as_owner(store&, const contents& admitted, const node_history& writer);
 
-/// Throws the error for a repository of another ensemble, with its remedies.
-[[noreturn]] void refuse_writer(const std::string& why);
-inline constexpr auto take_over_command = "`troupe backup now --take-over --config-file=FILE`";
+/// Writes the manifest, retires the timelines that the writer succeeds, and returns the listing. Throws as list_as_owner does.
+contents publish(store&, store::prepared_base&, const contents& admitted, const admission&);
 
 }  // namespace troupe::backup

@@ -11,22 +11,9 @@ epoch_chain epochs_without_ids(zxid_t last);
 /// The epochs of a base backup, for a comparison with `ours`.
 epoch_chain comparable_epochs(const manifest&, const epoch_chain& ours);
 
-struct earlier_backups {
-  const store& repository;
-  const contents& all;
-  std::optional<std::uint64_t> repository_id;
-  const write_request& request;
-  const zab::history_identity& writer;
-
-  /// The writer has the id of the newest backup, remembers the repository, or took that backup.
-  bool are_writers() const;
-  bool are_remembered() const;
-  /// The writer's ensemble was restored from a backup in this repository that had no history id.
-  bool are_writers_parent() const;
-  /// A cron job of an earlier release has recorded nothing that could link it to its backups, and must keep working.
-  bool may_be_writers() const;
-  /// Throws persistence::storage_error if the name of the ensemble or the time of its last transaction speaks against the writer.
-  void require_no_contradiction() const;
-};
+/// The backup has the history id of the writer or of one of its ancestors, or was taken from this very data directory.
+bool has_id_of_writer(const manifest&, const zab::history_identity& writer, const node_files&);
+/// The writer's ensemble was restored from a backup in this repository that had no history id.
+bool has_parent_without_id(const zab::history_identity& writer, const contents&, std::uint64_t repository_id);
 
 }  // namespace troupe::backup

@@ -1,12 +1,13 @@
 #include "persistence/backup/ownership/known_repository.hpp"
 
 #include <algorithm>
+#include <format>
 
-#include "base/hex.hpp"
 #include "persistence/backup/operations/new_timeline.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/base_names.hpp"
+#include "persistence/backup/worker/lease.hpp"
 
 namespace troupe::backup {
 
@@ -22,11 +23,8 @@ archive_state recorded_at_location(environment& env, const std::filesystem::path
 /// A manifest is written last, so its name proves that the backup was complete, even if its files are now lost or corrupted.
 zxid_t last_zxid_of_manifests(const std::vector<std::string>& names, series_id series) {
   zxid_t last = 0;
-  for (const auto& name : names) {
-    if (!is_backup_name(name, ".json") || series_of(name) != series) continue;
-    const auto digits = plain_name_of(name).substr(name.rfind('-') + 1);
-    last = std::max(last, static_cast<zxid_t>(parse_hex_digits(digits).value_or(0)));
-  }
+  for (const auto& name : names)
+    if (is_backup_name(name, ".json") && series_of(name) == series) last = std::max(last, last_zxid_in_name(name));
   return last;
 }
 
@@ -42,21 +40,64 @@ archive_state recorded_backups(environment& env, const std::filesystem::path& da
   return {};
 }
 
+std::optional<series_id> recorded_series(environment& env, const std::filesystem::path& data) {
+  const auto name = recorded_at_location(env, data).base_name;
+  return name.empty() ? std::nullopt : std::optional(series_of(name));
+}
+
+bool choose_own_head(environment& env, const std::filesystem::path& data, contents& all) {
+  const auto heads = heads_of(all.timelines);
+  if (heads.size() < 2) return true;
+  const auto own = recorded_series(env, data);
+  if (!own || !std::ranges::contains(heads, *own)) return false;
+  all = all.of_series(*own);
+  return true;
+}
+
+contents list_own_head(environment& env, const std::filesystem::path& data) {
+  auto all = env.repository().list_readable();
+  if (!choose_own_head(env, data, all)) require_one_head(all);
+  all.require_newest();
+  return all;
+}
+
+void await_only_head(environment& env) {
+  constexpr std::int64_t pause_ms = 1000;
+  for (std::int64_t waited_ms = 0; waited_ms < 2 * lease_duration_ms(idle_interval_ms); waited_ms += pause_ms) {
+    const auto all = env.repository().list_readable();
+    require_one_head(all);
+    const auto undecided = std::ranges::find_if(all.timelines, [&](const auto& one) {
+      const auto& [series, state] = one;
+      // A running writer outlives its retirement within two leases, so a clock that was ahead must not prolong the wait.
+      return series != all.series && state.retired && state.is_leased(env.now_ms()) &&
+             state.lease.value().expires_ms - waited_ms / 2 > state.lease.value().written_ms;
+    });
+    if (undecided == all.timelines.end()) return;
+    if (waited_ms == 0)
+      env.warn(
+          std::format("waiting to see whether the writer of the timeline {} still runs; --timeline={} saves that wait",
+                      timeline_name_of(all, undecided->first), timeline_name_of(all, all.series)));
+    env.sleep_ms(pause_ms);
+  }
+}
+
 contents list_known_repository(environment& env, const std::filesystem::path& data, bool older_will_do) {
   auto all = env.repository().list_readable();
+  choose_own_head(env, data, all);
   if (!older_will_do || all.bases.empty()) all.require_newest();
   for (const auto& problem : all.problems) env.warn(problem);
-  if (all.has_log_of_later_series())
+  if (all.last_of_unfinished_successor() != 0)
     env.warn("a later timeline has log files, but no base backup yet or any more; the timeline before it is used");
   if (all.bases.empty()) require_known_repository(env, data);
   return all;
 }
 
 zxid_t known_archived_zxid(environment& env, const std::filesystem::path& data) {
-  const auto& from = env.repository();
-  const auto names = from.file_names();
-  const auto series = current_series(names);
-  auto known = last_zxid_of_manifests(names, series);
+  auto& from = env.repository();
+  auto all = from.list_readable();
+  choose_own_head(env, data, all);
+  const auto series = all.series;
+  auto known = last_zxid_of_manifests(from.file_names(), series);
   try {
     const auto recorded = recorded_at_location(env, data);
     if (recorded.archived != 0 && series_of(recorded.base_name) == series &&
@@ -74,7 +115,7 @@ void require_known_repository(environment& env, const std::filesystem::path& dat
   auto& in = env.repository();
   const auto recorded = recorded_at_location(env, data);
   if (recorded.repository_id != 0)
-    require_presence(in.list(), read_repository_id(in), recorded.repository_id, recorded.base_name);
+    require_presence(in.list_readable(), read_repository_id(in), recorded.repository_id, recorded.base_name);
   else if (!is_repository(in.file_names()))
     refuse_non_repository();
 }

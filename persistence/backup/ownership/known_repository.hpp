@@ -13,7 +13,17 @@ archive_state recorded_backups(environment&, const std::filesystem::path& data);
 /// Throws persistence::storage_error if the location has no repository, or has lost the one that the node knows.
 void require_known_repository(environment&, const std::filesystem::path& data);
 
-/// Warns of unreadable files. Throws as above, and also if the newest manifest is unreadable, unless `older_will_do`.
+/// The series into which the node's ensemble has last written; nothing if the node remembers none.
+std::optional<series_id> recorded_series(environment&, const std::filesystem::path& data);
+/// Of several heads, turns the listing to the one that the node writes. False if there are several, and the node writes none of them.
+bool choose_own_head(environment&, const std::filesystem::path& data, contents&);
+/// Throws several_heads if that fails, and unreadable_file as store::list does.
+contents list_own_head(environment&, const std::filesystem::path& data);
+/// Throws several_heads. A timeline that was retired just now may be that of an idle original, so this waits until its lease expires.
+void await_only_head(environment&);
+
+/// Lists the node's own head, or else the newest. Warns of unreadable files. Throws as require_known_repository does,
+/// and also if the newest manifest is unreadable, unless `older_will_do`.
 contents list_known_repository(environment&, const std::filesystem::path& data, bool older_will_do);
 
 /// The last transaction that the current series once held, by the names of its manifests, its last restore test and the node's record;

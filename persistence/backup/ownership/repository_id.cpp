@@ -56,8 +56,7 @@ void refuse_non_repository() {
 void require_presence(const contents& all, std::optional<std::uint64_t> found, std::uint64_t known,
                       const std::string& known_base) {
   if (found) return;
-  const auto is_ours = [&](const manifest& base) { return base.name == known_base; };
-  if (std::any_of(all.bases.begin(), all.bases.end(), is_ours)) return;  // only the id was lost
+  if (std::ranges::contains(all.every_base(), known_base, &manifest::name)) return;  // only the id was lost
   throw backup_error(problem_kind::repository_missing,
                      "the backup repository " + repository_id_text(known) + " is missing: " + repository_id_name +
                          " is not at the configured location. Mount the repository; if it is lost for "

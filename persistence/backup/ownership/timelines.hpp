@@ -10,11 +10,20 @@
 namespace troupe::backup {
 
 struct timeline_summary {
-  std::string name;  ///< the series and the mark of the restore or recovery, or "original" if it has neither
+  std::string name;  ///< the series, and in an old series the restore id; "original" if it has neither
   zxid_t first = 0, last = 0;
+  bool is_head = false;
+  member_addresses members{};  ///< of the writer of a head
 };
 /// Oldest first.
 std::vector<timeline_summary> timelines_of(const contents&);
+/// The name of the last timeline in this series. Only earlier releases put several into one.
+std::string timeline_name_of(const contents&, series_id);
+
+/// The name of the newest head beside the listing's own timeline. Empty if there is none, or the listing has no base backup yet.
+std::string other_head_of(const contents&);
+/// Throws several_heads.
+void require_one_head(const contents&);
 
 /// Names the timeline of another series that reaches the moment, for the end of an error; empty if there is none. Only the operator
 /// can choose it, because the same zxid or time means another tree there.

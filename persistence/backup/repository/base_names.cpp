@@ -36,14 +36,12 @@ bool is_backup_name(std::string_view file, std::string_view extension) {
 }
 
 std::string_view plain_name_of(std::string_view name) {
-  return name.substr(0, series_prefix(series_of(name)).size() + plain_form.size());
+  return name.substr(0, name.size() - without_series(name).size() + plain_form.size());
 }
 
-series_id current_series(const std::vector<std::string>& names) {
-  series_id current = 0;
-  for (const auto& name : names)
-    if (is_backup_name(name, ".json")) current = std::max(current, series_of(name));
-  return current;
+zxid_t last_zxid_in_name(std::string_view name) {
+  const auto digits = without_series(plain_name_of(name)).substr(plain_form.find('-') + 1);
+  return static_cast<zxid_t>(parse_hex_digits(digits).value_or(0));
 }
 
 const manifest* find_same_moment(const contents& all, std::string_view plain_name) {

@@ -15,8 +15,7 @@ namespace troupe::backup {
 bool is_backup_name(std::string_view file, std::string_view extension);
 /// The series and the EPOCH-ZXID with which the name of a backup, of its files or of a claim begins.
 std::string_view plain_name_of(std::string_view name);
-/// The latest series that has a manifest, even a corrupted one.
-series_id current_series(const std::vector<std::string>& names);
+zxid_t last_zxid_in_name(std::string_view name);
 /// The newest backup with this plain name, or null.
 const manifest* find_same_moment(const contents&, std::string_view plain_name);
 

@@ -38,8 +38,8 @@ class frozen_file : public unreadable_file {
   explicit frozen_file(const std::string& text) : unreadable_file(text, problem_kind::faulty_operation) {}
 };
 
-/// The location holds a repository with another id. Two workers that start on an empty repository cause that too, so only a new
-/// admission can tell whether something is wrong.
+/// The location holds a repository with another id, or another writer has been faster. Only a new admission can tell whether something
+/// is wrong.
 class repository_changed : public backup_error {
  public:
   explicit repository_changed(const std::string& text) : backup_error(problem_kind::repository_missing, text) {}
@@ -49,18 +49,6 @@ class repository_changed : public backup_error {
 class frozen_repository_id : public repository_changed {
  public:
   using repository_changed::repository_changed;
-};
-
-/// Another ensemble holds the lease on the repository, and may or may not still run.
-class lease_held : public backup_error {
- public:
-  explicit lease_held(const std::string& text) : backup_error(problem_kind::foreign_repository, text) {}
-};
-
-/// Another ensemble has renewed its lease since this one was made, or holds it at other addresses. So waiting does not help.
-class lease_renewed : public lease_held {
- public:
-  using lease_held::lease_held;
 };
 
 /// The node is too far behind its ensemble for a backup. Another node will do.

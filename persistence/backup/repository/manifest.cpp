@@ -106,6 +106,9 @@ std::string to_json(const manifest& m) {
   if (m.history.id != 0) out["history"] = m.history.text();
   if (m.instance != 0) out["instance"] = to_hex_digits(m.instance, number_digits);
   if (!m.epochs.empty()) out["epochs"] = zab::epochs_text(m.epochs);
+  for (const auto& parent : m.parents)
+    out["parents"].push_back({{"series", parent.series}, {"last", persistence::zxid_text(parent.last)}});
+  if (!m.members.empty()) out["members"] = m.members;
   out["checksum"] = manifest_checksum(nlohmann::json::parse(out.dump()));
   return out.dump(2) + "\n";
 }
@@ -146,6 +149,9 @@ manifest parse_manifest(std::string_view text) {
     const auto epochs = zab::parse_epochs(in.value("epochs", ""));
     if (!epochs) throw std::runtime_error("its 'epochs' is malformed");
     m.epochs = *epochs;
+    for (const auto& parent : in.value("parents", nlohmann::json::array()))
+      m.parents.push_back({parent.at("series").get<series_id>(), zxid_in(parent, "last")});
+    m.members = in.value("members", member_addresses{});
     m.level = in.value("level", first_level);
     return m;
   } catch (const nlohmann::json::exception& e) {

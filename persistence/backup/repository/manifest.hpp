@@ -17,6 +17,15 @@
 
 namespace troupe::backup {
 
+/// "ID=HOST:PORT" for each member of an ensemble. A standalone node has none.
+using member_addresses = std::vector<std::string>;
+
+/// An earlier series whose files, up to this transaction, are read together with those of a later series.
+struct inherited_series {
+  series_id series = 0;
+  zxid_t last = 0;
+};
+
 struct manifest {
   std::string name;                             ///< "00000003-0000000300000abc": the epoch, the last zxid
   std::string source;                           ///< whose data they are: "node 1 of ensemble 'troupe'"
@@ -36,6 +45,8 @@ struct manifest {
   zab::history_identity history{};
   std::uint64_t instance = 0;  ///< of the data directory that was backed up; only in a backup without a history id
   epoch_chain epochs{};        ///< up to `last`; empty below feature level 7
+  std::vector<inherited_series> parents{};  ///< oldest first
+  member_addresses members{};
 
   std::string file_name() const { return name + ".backup"; }
 };

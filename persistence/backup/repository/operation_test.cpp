@@ -36,8 +36,8 @@ std::string operation_verdict::text() const {
              "files, without a limit";
     case operation::overwrite:
       return subject +
-             "`put` does not overwrite a file, so the lease cannot keep clones of this ensemble out of the "
-             "repository; let `put` replace existing files";
+             "`put` does not overwrite a file, so the lease cannot show that this ensemble "
+             "runs; let `put` replace existing files";
     case operation::remove:
       return subject +
              "`remove` does not work, so old backups stay, and the repository grows; check that command or permission";

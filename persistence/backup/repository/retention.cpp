@@ -22,7 +22,7 @@ std::vector<manifest> without_newest(std::vector<manifest> bases, std::size_t co
   return bases;
 }
 
-/// The names of the first base backup in each of the last `count` periods that have one. `bases`: the oldest first.
+/// The names of the first base backup in each of the last `count` periods that have one. Earlier ones in `bases` are preferred.
 std::set<std::string> firsts_of_periods(const std::vector<manifest>& bases, std::int64_t period_ms, std::size_t count) {
   if (period_ms == 0) return {};
   std::map<std::int64_t, std::string> firsts;
@@ -53,35 +53,63 @@ std::vector<log_piece> log_before_horizons(const contents& all, const retention_
   // A manifest that could not be fetched may belong to an intact backup, which still needs its log. Without a certain answer,
   // the log waits for the next pruning.
   if (all.bases.empty() || !all.unreadable.empty()) return {};
-  auto files = all.other_log;
-  files.insert(files.end(), all.log.begin(), all.log.end());
-  std::erase_if(files, [&](const log_piece& piece) {
-    if (piece.series == all.series && piece.last > all.bases.back().last) return true;
-    const auto horizon = plan.log_horizon(piece.series);
-    // The first base backup of a later series may be in progress.
-    return horizon ? piece.last > *horizon : piece.series > all.series;
-  });
+  auto files = all.log;
+  const auto own_horizon = std::min(plan.log_horizon(all).value_or(INT64_MAX), all.bases.back().last);
+  std::erase_if(files, [&](const log_piece& piece) { return piece.last > own_horizon; });
+  for (const auto& [series, state] : all.timelines) {
+    // Without a lease, nothing shows whether the first base backup of a later series is in progress.
+    if (series > all.series && !state.has_manifest && !state.has_lease) continue;
+    if (!std::ranges::contains(all.other_log, series, &log_piece::series)) continue;
+    const auto horizon = plan.log_horizon(all.of_series(series)).value_or(INT64_MAX);
+    for (const auto& piece : all.other_log)
+      if (piece.series == series && piece.last <= horizon) files.push_back(piece);
+  }
+  std::erase_if(files, [&](const log_piece& piece) { return plan.spared.contains(piece.series); });
   return files;
+}
+
+void sort_other_timelines(const contents& all, std::int64_t now_ms, retention_plan& plan) {
+  const auto heads = heads_of(all.timelines);
+  for (const auto& [series, state] : all.timelines) {
+    if (series == all.series) continue;
+    if (std::ranges::contains(heads, series) || state.is_leased(now_ms))
+      plan.spared.insert(series);
+    else if (!state.has_manifest && !all.bases.empty() && (state.has_lease || state.retired))
+      plan.ended.insert(series);
+  }
+  for (const auto& base : all.other_bases)
+    if (std::ranges::contains(heads, series_of(base.name)))
+      for (const auto& parent : base.parents)
+        if (parent.series != all.series) plan.spared.insert(parent.series);
 }
 
 }  // namespace
 
-std::optional<zxid_t> retention_plan::log_horizon(series_id series) const {
+std::optional<zxid_t> retention_plan::log_horizon(const contents& listing) const {
   std::optional<zxid_t> first;
-  for (const auto& base : with_log)
-    if (series_of(base.name) == series) first = std::min(first.value_or(base.last), base.last);
+  for (const auto& base : listing.bases)
+    if (is_among(with_log, base)) first = std::min(first.value_or(base.last), base.last);
   return first;
 }
 
 retention_plan plan_retention(const contents& all, const retention& rule, std::int64_t now_ms) {
   retention_plan plan;
-  plan.expired = without_newest(all.every_base(), rule.keep, all);
-  const auto scheduled = firsts_of_periods(without_marked_files(all).every_base(), rule.period_ms, rule.keep);
+  sort_other_timelines(all, now_ms, plan);
+  const auto is_spared = [&](const manifest& m) { return plan.spared.contains(series_of(m.name)); };
+  auto retired = all.other_bases;
+  std::erase_if(retired, is_spared);
+  plan.with_log = retired;
+  plan.with_log.append_range(all.bases);
+  plan.expired = without_newest(plan.with_log, rule.keep, all);
+
+  auto own_first = all.bases;
+  own_first.append_range(retired);
+  std::erase_if(own_first, [&](const manifest& m) { return all.corrupted.contains(m.file_name()); });
+  const auto scheduled = firsts_of_periods(own_first, rule.period_ms, rule.keep);
   std::erase_if(plan.expired, [&](const manifest& m) {
     return now_ms - m.taken_ms < rule.younger_than_ms || scheduled.contains(m.name);
   });
 
-  plan.with_log = all.every_base();
   std::erase_if(plan.with_log, [&](const manifest& m) { return is_among(plan.expired, m); });
   if (rule.keep_log != 0) {
     const auto older = without_newest(plan.with_log, rule.keep_log, all);
@@ -90,7 +118,7 @@ retention_plan plan_retention(const contents& all, const retention& rule, std::i
   for (const auto& series : all.each_series()) retain_bases_after_gaps(series, plan);
   plan.unneeded_log = log_before_horizons(all, plan);
   // A pin holds no log, which would grow for as long as the pin stays.
-  std::erase_if(plan.expired, [&](const manifest& m) { return all.pinned.contains(m.name); });
+  std::erase_if(plan.expired, [&](const manifest& m) { return all.pinned.contains(m.name) || is_spared(m); });
   return plan;
 }
 

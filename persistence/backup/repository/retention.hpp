@@ -1,6 +1,7 @@
 #pragma once
 /// Which base backups and log files a repository retains. Pure.
 
+#include <set>
 #include <vector>
 
 #include "persistence/backup/repository/store.hpp"
@@ -21,11 +22,14 @@ struct retention_plan {
   std::vector<manifest> expired;   ///< oldest first
   std::vector<manifest> with_log;  ///< oldest first
   std::vector<log_piece> unneeded_log;
+  std::set<series_id> spared;  ///< other heads, timelines whose writer may still run, and the parents of those heads
+  std::set<series_id> ended;   ///< no base backup is left of these, and their writer will add none
 
-  /// The log of this series is retained after this transaction. Nothing if no backup of the series keeps its log.
-  std::optional<zxid_t> log_horizon(series_id) const;
+  /// The log of this listing is retained after this transaction. Nothing if none of its backups keeps its log.
+  std::optional<zxid_t> log_horizon(const contents&) const;
 };
 
+/// For the writer of the listing's series. The backups of retired timelines that it has not inherited count as the oldest.
 retention_plan plan_retention(const contents&, const retention&, std::int64_t now_ms);
 
 }  // namespace troupe::backup

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <ranges>
 #include <set>
 #include <stdexcept>
 
@@ -80,14 +81,6 @@ class pieces {
 
 std::string described_by(const manifest& m) { return m.name + ".json"; }
 
-void withdraw_claim(target& repository, const std::string& claim) {
-  try {
-    or_unreadable([&] { repository.remove(claim); });
-  } catch (const unreadable_file&) {
-    // A writer may lack the right to remove files. Pruning tries again, and reports its failure.
-  }
-}
-
 /// The manifests before the backup `expired` whose `.backup` file is lost.
 std::vector<std::string> orphaned_manifests(const std::vector<std::string>& names, const manifest& expired) {
   auto found = names;
@@ -103,30 +96,50 @@ std::vector<std::string> orphaned_manifests(const std::vector<std::string>& name
 contents contents::of_series(series_id wanted) const {
   auto seen = *this;
   seen.series = wanted;
+  auto every = every_base();
+  std::vector<inherited_series> parents;
+  for (const auto& base : every)
+    if (series_of(base.name) == wanted) parents = base.parents;
+  const auto is_seen = [&](series_id of, zxid_t last) {
+    return of == wanted || std::ranges::any_of(parents, [&](auto one) { return one.series == of && last <= one.last; });
+  };
   seen.bases.clear();
   seen.other_bases.clear();
-  for (auto& base : every_base()) {
-    auto& list = series_of(base.name) == wanted ? seen.bases : seen.other_bases;
+  for (auto& base : every) {
+    auto& list = is_seen(series_of(base.name), base.last) ? seen.bases : seen.other_bases;
     list.push_back(std::move(base));
   }
   seen.log.clear();
   seen.other_log.clear();
   for (const auto* files : {&log, &other_log})
-    for (const auto& piece : *files) (piece.series == wanted ? seen.log : seen.other_log).push_back(piece);
+    for (const auto& piece : *files) (is_seen(piece.series, piece.last) ? seen.log : seen.other_log).push_back(piece);
   return seen;
+}
+
+contents contents::seen_from(const std::string& base_name) const {
+  const bool leads_here = heads_of(timelines).size() == 1 && std::ranges::contains(bases, base_name, &manifest::name);
+  return leads_here ? *this : of_series(series_of(base_name));
 }
 
 std::vector<contents> contents::each_series() const {
   std::vector<contents> found;
-  for (const auto& base : every_base())
-    if (found.empty() || found.back().series != series_of(base.name)) found.push_back(of_series(series_of(base.name)));
+  if (!bases.empty()) found.push_back(*this);
+  for (const auto& base : every_base() | std::views::reverse) {
+    const auto of = series_of(base.name);
+    const auto shows_all = [&](const contents& one) {
+      return !std::ranges::contains(one.other_log, of, &log_piece::series) &&
+             std::ranges::none_of(one.other_bases, [&](const auto& other) { return series_of(other.name) == of; });
+    };
+    if (std::ranges::none_of(found, shows_all)) found.push_back(of_series(of));
+  }
+  std::ranges::reverse(found);
   return found;
 }
 
 std::vector<manifest> contents::every_base() const {
   auto found = other_bases;
   found.insert(found.end(), bases.begin(), bases.end());
-  std::ranges::stable_sort(found, {}, [](const manifest& base) { return series_of(base.name); });
+  std::ranges::sort(found, {}, &manifest::name);
   return found;
 }
 
@@ -142,15 +155,20 @@ zxid_t contents::last_listed() const {
   return last;
 }
 
-bool contents::has_log_of_later_series() const {
-  return std::ranges::any_of(other_log, [this](const log_piece& file) { return file.series > series; });
+zxid_t contents::last_of_unfinished_successor() const {
+  const auto own = timelines.contains(series) ? timelines.at(series).lease : std::nullopt;
+  zxid_t last = 0;
+  for (const auto& [other, state] : timelines) {
+    const bool is_outlived = own && state.lease && own->written_ms > state.lease->expires_ms;
+    if (other > series && !state.has_manifest && !is_outlived) last = std::max(last, state.last);
+  }
+  return last;
 }
 
 void contents::require_newest() const {
-  if (unreadable.empty()) return;
-  const auto& [name, problem] = *unreadable.rbegin();
-  if (bases.empty() || name > described_by(bases.back()))
-    throw unreadable_file("the newest manifest cannot be read: " + problem);
+  for (const auto& [name, problem] : unreadable | std::views::reverse)
+    if (series_of(name) == series && (bases.empty() || name > described_by(bases.back())))
+      throw unreadable_file("the newest manifest cannot be read: " + problem);
 }
 
 // ---- reading
@@ -270,8 +288,9 @@ std::vector<std::string> store::file_names() const {
 
 std::vector<std::string> store::complete_file_names() const {
   auto names = file_names();
-  // A listing that is cut short loses this name first, because the base backups and the log sort before it.
+  // A listing that is cut short loses this name first, because the files of the first series sort before it.
   if (std::ranges::any_of(names, is_repository_file)) await_in_listing(repository_id_name, names);
+  if (!std::ranges::all_of(names, is_old_series, series_of)) await_in_listing(last_file_name, names);
   return names;
 }
 
@@ -314,14 +333,15 @@ void store::mark_corrupted(const std::string& name, bool corrupted) {
     remove_file(name + corruption_suffix);
 }
 
-contents store::list() {
+contents store::list(std::optional<series_id> series) {
   auto all = list_readable();
+  if (series && *series != all.series) all = all.of_series(*series);
   all.require_newest();
   return all;
 }
 
 contents store::list_with(const std::string& name) {
-  auto all = read_listing(file_names_with(name));
+  auto all = read_listing(file_names_with(name)).of_series(series_of(name));
   all.require_newest();
   return all;
 }
@@ -343,7 +363,7 @@ contents store::read_listing(const std::vector<std::string>& listed) {
 contents store::read_manifests(const std::vector<std::string>& names) {
   contents out;
   const std::set<std::string> there(names.begin(), names.end());
-  out.series = current_series(names);
+  out.timelines = read_timelines(names);
   out.is_repository = is_repository(names);
   out.has_id = there.contains(repository_id_name);
   out.has_test_record = there.contains(test_record_name);
@@ -352,8 +372,7 @@ contents store::read_manifests(const std::vector<std::string>& names) {
       const auto marked = name.substr(0, name.rfind('.'));
       if (is_repository_file(marked)) out.corrupted.insert(marked);
     }
-    if (const auto piece = parse_log_name(name))
-      (piece->series == out.series ? out.log : out.other_log).push_back(*piece);
+    if (const auto piece = parse_log_name(name)) out.log.push_back(*piece);
     if (is_backup_name(name, ".backup") && !there.contains(fs::path(name).replace_extension(".json").string()))
       out.unfinished.push_back(name);
     if (is_backup_name(name, ".claim")) out.claims.push_back(name);
@@ -368,7 +387,7 @@ contents store::read_manifests(const std::vector<std::string>& names) {
       }
       if (!there.contains(at->second.file_name()))
         throw std::runtime_error(at->second.file_name() + " is missing, so this backup cannot be restored");
-      (series_of(name) == out.series ? out.bases : out.other_bases).push_back(at->second);
+      out.bases.push_back(at->second);
     } catch (const storage_error& e) {
       out.problems.emplace_back(e.what());
       out.unreadable[name] = out.problems.back();
@@ -379,7 +398,41 @@ contents store::read_manifests(const std::vector<std::string>& names) {
       out.problems.push_back(target_->place(name) + ": " + e.what());
     }
   }
-  return out;
+  const auto heads = heads_of(out.timelines);
+  return out.of_series(heads.empty() ? 0 : heads.front());
+}
+
+timeline_states store::read_timelines(const std::vector<std::string>& names) const {
+  timeline_states all;
+  for (const auto& name : names) {
+    const auto series = series_of(name);
+    if (const auto piece = parse_log_name(name)) all[series].last = std::max(all[series].last, piece->last);
+    if (name == retirement_name(series)) all[series].retired = parse_retirement(get_text_unless_gone(name));
+    if (series != 0 && is_lease_name(name)) all[series].has_lease = true;
+    if (!is_backup_name(name, ".json")) continue;
+    all[series].last = std::max(all[series].last, last_zxid_in_name(name));
+    all[series].has_manifest = true;
+  }
+  if (std::ranges::contains(names, lease_name(0))) all[last_old_series(all)].has_lease = true;
+  if (all.size() > 1) read_leases(all);
+  return all;
+}
+
+void store::read_leases(timeline_states& all) const {
+  for (auto& [series, state] : all)
+    if (state.has_lease && !state.lease) state.lease = parse_lease(get_text_unless_gone(lease_name(series)));
+}
+
+std::string store::get_text_unless_gone(const std::string& name) const try {
+  return get_text_unless_frozen(name);
+} catch (const storage_error& e) {
+  if (has(name)) throw unreadable_file(e.what());
+  return {};
+}
+
+void store::retire(series_id series, const retirement& state) {
+  put_text(retirement_name(series), to_json(state));
+  file_names_with(retirement_name(series));
 }
 
 store::prepared_base store::prepare_base(const node_files& node, zxid_t committed, std::int64_t now_ms,
@@ -398,7 +451,7 @@ store::prepared_base store::prepare_base(const node_files& node, zxid_t committe
     report();
   });
   file->finish();
-  m.name.insert(0, series_prefix(series));
+  m.name.insert(0, base_prefix(series));
   m.bytes = file->bytes();
   m.sha256 = file->sum();
   m.key = key_id();
@@ -409,6 +462,7 @@ void store::upload_base(prepared_base& base, const contents& all, bool replace) 
   auto& m = base.described;
   const auto* same = find_same_moment(all, m.name);
   if (same == nullptr || same->key != m.key || replace || all.corrupted.contains(same->file_name())) {
+    if (all.bases.empty() && !is_old_series(series_of(m.name))) put_text(last_file_name, last_file_text);
     base.claim = claim_for(m);
     put_text(base.claim, m.source + " is uploading a base backup.\n");
     try {
@@ -417,7 +471,7 @@ void store::upload_base(prepared_base& base, const contents& all, bool replace) 
       read_back(*this, m);  // The callers deal with a file that retention has taken for abandoned.
     } catch (const unreadable_file&) {
       // Each encrypted attempt has its own claim, which would deny the plain name to the next. Other claims may be shared.
-      if (!m.key.empty()) withdraw_claim(*target_, base.claim);
+      if (!m.key.empty()) withdraw_claim(base.claim);
       throw;
     }
     return;
@@ -443,7 +497,11 @@ void store::publish_base(const prepared_base& base) {
   if (base.claim.empty()) return;
   if (std::ranges::count(names, base.described.file_name() + corruption_suffix) != 0)
     mark_corrupted(base.described.file_name(), false);
-  withdraw_claim(*target_, base.claim);
+  withdraw_claim(base.claim);
+}
+
+void store::withdraw_claim(const std::string& claim) try { remove_file(claim); } catch (const unreadable_file&) {
+  return;
 }
 
 manifest store::take(const node_files& node, zxid_t committed, std::int64_t now_ms, const progress& told) {
@@ -585,8 +643,8 @@ void store::set_pinned(const std::string& base_name, bool pinned) {
   refuse_upload(base_name + pin_suffix);
 }
 
-std::vector<manifest> store::prune(const retention& rule, std::int64_t now_ms) {
-  const auto all = list();
+std::vector<manifest> store::prune(const retention& rule, std::int64_t now_ms, std::optional<series_id> series) {
+  const auto all = list(series);
   const auto plan = plan_retention(all, rule, now_ms);
   const auto& old = plan.expired;
   for (const auto& m : old) {
@@ -595,17 +653,27 @@ std::vector<manifest> store::prune(const retention& rule, std::int64_t now_ms) {
     known_.erase(described_by(m));
   }
   if (!old.empty() && !all.problems.empty())
-    for (const auto& name : orphaned_manifests(file_names(), old.back())) remove_file(name);
+    for (const auto& name : orphaned_manifests(file_names(), old.back()))
+      if (!plan.spared.contains(series_of(name))) remove_file(name);
   for (const auto& piece : plan.unneeded_log) remove(piece);
-  // One that stands behind the newest may be on its way.
+  // An upload after the newest backup may be in progress.
+  const auto is_left_over = [&](const std::string& name, std::string_view start) {
+    if (all.bases.empty() || plan.spared.contains(series_of(name))) return false;
+    return plan.ended.contains(series_of(name)) || name < start;
+  };
+  const auto newest = all.bases.empty() ? "" : all.bases.back().name;
   for (const auto& name : all.unfinished) {
-    if (all.bases.empty() || name >= all.bases.back().name) continue;
+    if (!is_left_over(name, newest)) continue;
     remove_file(name);
     const auto published_meanwhile = fs::path(name).replace_extension(".json").string();
     if (has(published_meanwhile)) remove_file(published_meanwhile);
   }
   for (const auto& claim : all.claims)
-    if (!all.bases.empty() && plain_name_of(claim) < plain_name_of(all.bases.back().name)) remove_file(claim);
+    if (is_left_over(claim, plain_name_of(newest))) remove_file(claim);
+  for (const auto ended : plan.ended) {
+    if (all.timelines.at(ended).has_lease) remove_file(lease_name(ended));
+    if (all.timelines.at(ended).retired) remove_file(retirement_name(ended));
+  }
   for (const auto& name : all.corrupted)
     if (!has(name)) mark_corrupted(name, false);
   target_->remove_unfinished();

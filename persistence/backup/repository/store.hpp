@@ -13,6 +13,7 @@
 #include "persistence/backup/ownership/lineage.hpp"
 #include "persistence/backup/repository/container.hpp"
 #include "persistence/backup/repository/errors.hpp"
+#include "persistence/backup/repository/heads.hpp"
 #include "persistence/backup/repository/manifest.hpp"
 #include "persistence/backup/repository/node_log.hpp"
 #include "persistence/backup/repository/sealing.hpp"
@@ -25,6 +26,10 @@ using persistence::progress;
 
 struct retention;
 
+/// It sorts after the files of every series, so a listing that is cut short loses it first.
+inline constexpr auto last_file_name = "troupe-repository.txt";
+inline constexpr auto last_file_text = "This is a backup repository of Troupe.\n";
+
 /// Slows down the work beside a node that serves.
 class throttle {
  public:
@@ -33,7 +38,8 @@ class throttle {
   virtual void pause() = 0;
 };
 
-/// A listing, as seen from one series (series.hpp): at first the current one.
+/// A listing, as seen from one series (series.hpp): at first the newest head (heads.hpp). `bases` and `log` include what the series
+/// has inherited from its parents.
 struct contents {
   std::vector<manifest> bases;          ///< oldest first
   std::vector<log_piece> log;           ///< in no order
@@ -47,12 +53,15 @@ struct contents {
   bool is_repository = false;       ///< see repository_id.hpp
   bool has_id = false;
   bool has_test_record = false;
-  series_id series = 0;  ///< of `bases` and `log`
+  series_id series = 0;
   std::vector<manifest> other_bases;
   std::vector<log_piece> other_log;
+  timeline_states timelines;
 
   contents of_series(series_id) const;
-  /// One listing for each series that has a base backup, oldest first.
+  /// The listing that shows how far this base backup leads.
+  contents seen_from(const std::string& base_name) const;
+  /// Listings that together show all base backups and their log, with this one last. They may share a parent.
   std::vector<contents> each_series() const;
   /// Of all series, oldest first.
   std::vector<manifest> every_base() const;
@@ -60,7 +69,8 @@ struct contents {
   zxid_t end_of(const manifest&) const;
   /// The last transaction in any base backup or log file, even after a gap.
   zxid_t last_listed() const;
-  bool has_log_of_later_series() const;
+  /// The last transaction of a successor that has no base backup yet, or any more; 0 if there is no such successor.
+  zxid_t last_of_unfinished_successor() const;
   /// Throws unreadable_file if the newest base backup may be missing from `bases`.
   void require_newest() const;
 };
@@ -92,12 +102,15 @@ class store {
   /// For those who work with what they have read.
   void step_done() const;
 
-  /// Throws unreadable_file if the newest manifest cannot be read, because that manifest names the repository's owner.
-  contents list();
-  /// The same, but waits as `file_names_with` does.
+  /// Throws unreadable_file if the newest manifest cannot be read. The default is the newest head.
+  contents list(std::optional<series_id> = {});
+  /// Lists the series of this file, and waits as `file_names_with` does.
   contents list_with(const std::string& name);
   /// For callers that deal with contents::unreadable themselves.
   contents list_readable();
+  /// A listing does this by itself only if it has several timelines.
+  void read_leases(timeline_states&) const;
+  void retire(series_id, const retirement&);
   /// The next listing reads every manifest again.
   void forget_manifests() { known_.clear(); }
 
@@ -112,6 +125,8 @@ class store {
   /// `replace`: an existing backup of the same transaction does not stand in for this one. May change the backup's name.
   void upload_base(prepared_base&, const contents&, bool replace);
   void publish_base(const prepared_base&);
+  /// A writer may lack the right to remove files. Pruning then tries again, and reports its failure.
+  void withdraw_claim(const std::string& claim);
   /// All three steps, without a check of who owns the repository.
   manifest take(const node_files&, zxid_t committed, std::int64_t now_ms, const progress& = no_progress);
 
@@ -141,6 +156,8 @@ class store {
   std::string get_text(const std::string& name) const;
   /// Empty in place of the error frozen_file. For files that a writer replaces if they are corrupted.
   std::string get_text_unless_frozen(const std::string& name) const;
+  /// Also empty if the file was removed since a listing.
+  std::string get_text_unless_gone(const std::string& name) const;
   std::optional<test_record> last_test_record() const;
   /// For a caller whose listing has the file.
   std::optional<test_record> read_test_record() const;
@@ -149,7 +166,7 @@ class store {
   protection_verdict test_protection() { return target_->test_protection(); }
 
   /// Removes what the rule does not retain (retention.hpp), and what failed writers have left. Returns the removed base backups.
-  std::vector<manifest> prune(const retention&, std::int64_t now_ms);
+  std::vector<manifest> prune(const retention&, std::int64_t now_ms, std::optional<series_id> = {});
   void set_pinned(const std::string& base_name, bool pinned);
   /// Of the key that new files are encrypted with; empty: none.
   std::string key_id() const { return secret_ ? secret_->id() : ""; }
@@ -166,6 +183,7 @@ class store {
   void await_in_listing(const std::string& name, std::vector<std::string>& names) const;
   contents read_listing(const std::vector<std::string>& listed);
   contents read_manifests(const std::vector<std::string>& names);
+  timeline_states read_timelines(const std::vector<std::string>& names) const;
   saved_file fetch(const std::string& name) const;
 
   std::unique_ptr<target> target_;

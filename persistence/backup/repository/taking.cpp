@@ -128,10 +128,6 @@ std::string ensemble_in(const persistence::directory_state& files) {
 
 }  // namespace
 
-std::string ensemble_name_of(const node_files& node) {
-  return ensemble_in(persistence::read_directory(node.data, *node.on));
-}
-
 compression compression_for(const node_files& node) {
   if (node.gently) return compression::normal;
   std::error_code error;

@@ -14,9 +14,6 @@
 
 namespace troupe::backup {
 
-/// The name of the node's ensemble; empty if no node has started on the directory.
-std::string ensemble_name_of(const node_files&);
-
 /// Compression is most of the work, so a large base backup that need not spare the node gets threads for it.
 compression compression_for(const node_files&);
 

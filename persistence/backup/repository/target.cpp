@@ -15,7 +15,6 @@
 #include "persistence/backup/repository/base_names.hpp"
 #include "persistence/backup/repository/manifest.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
-#include "persistence/backup/worker/lease.hpp"
 #include "persistence/store/file_io.hpp"
 #include "persistence/store/moving.hpp"
 
@@ -147,7 +146,7 @@ fs::path scratch_directory(const target_options& options) {
 }
 
 bool is_repository_file(std::string_view name) {
-  if (name == "proof.json" || name == lease_name || parse_log_name(name)) return true;
+  if (name == "proof.json" || is_lease_name(name) || parse_log_name(name)) return true;
   return is_backup_name(name, ".backup") || is_backup_name(name, ".json") || is_backup_name(name, ".claim");
 }
 

@@ -7,7 +7,7 @@
 
 #include "base/clock.hpp"
 #include "base/secret_file.hpp"
-#include "persistence/backup/worker/lease.hpp"
+#include "persistence/backup/repository/heads.hpp"
 
 namespace troupe::backup {
 
@@ -74,7 +74,7 @@ s3_location locate_s3(const s3_options& options, const aws_variables& variables)
   return out;
 }
 
-bool is_status_file(std::string_view name) { return name == lease_name || name == "proof.json"; }
+bool is_status_file(std::string_view name) { return is_lease_name(name) || name == "proof.json"; }
 
 http_headers s3_object_headers(const s3_options& options, std::string_view name, std::int64_t now_ms) {
   http_headers headers;

@@ -6,12 +6,12 @@
 
 #include "base/clock.hpp"
 #include "persistence/backup/repository/download_queue.hpp"
+#include "persistence/backup/repository/heads.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
 #include "persistence/backup/repository/target.hpp"
 #include "persistence/backup/s3/s3_client.hpp"
 #include "persistence/backup/s3/s3_listing.hpp"
 #include "persistence/backup/s3/s3_protection.hpp"
-#include "persistence/backup/worker/lease.hpp"
 #include "persistence/store/file_io.hpp"
 
 namespace troupe::backup {
@@ -59,7 +59,7 @@ class s3_target : public target {
       const auto bytes = persistence::read_at(file, made, size, 0);
       const s3_request upload{.method = "PUT", .key = key_of(name), .headers = headers, .body = bytes};
       const auto sent = send(upload);
-      if (name == lease_name) remove_previous_lease(upload, sent.version_id);
+      if (is_lease_name(name)) remove_previous_lease(upload, sent.version_id);
     }
     fs::remove(made);
   }
@@ -205,6 +205,7 @@ class s3_target : public target {
   /// A versioned bucket would keep every renewal, and some services limit the versions of an object.
   void remove_previous_lease(const s3_request& renewal, const std::string& version) {
     constexpr std::int64_t pause_after_failure_ms = 3'600'000;
+    if (std::exchange(lease_key_, renewal.key) != renewal.key) lease_ = {};
     const auto previous = std::exchange(lease_, {version, std::string(renewal.body)});
     // "null" is not a fixed version: it names whatever was last written without versioning.
     if (previous.id.empty() || previous.id == "null" || previous.id == version ||
@@ -244,6 +245,7 @@ class s3_target : public target {
        .bytes_of = [this](const std::string& name) { return listing_ ? listing_->bytes_of(name) : UINT64_MAX; }}};
   mutable std::uint64_t download_count_ = 0;
   lease_version lease_;
+  std::string lease_key_;      ///< it changes with the timeline
   bool has_versions_ = false;  ///< the lease has survived the deletion of an earlier version
   std::int64_t keep_leases_until_ms_ = 0;
 };

@@ -18,8 +18,8 @@ inline work_order order_after_stop(archive_state known, zxid_t applied, std::int
 /// Whether the last listing check has found nothing wrong, and the next one is not overdue.
 inline bool is_recently_admitted(const archive_state& known, std::uint32_t location, std::int64_t now_ms) {
   constexpr std::int64_t max_age_ms = idle_interval_ms + 30'000;
-  return known.restorable() && known.problem.empty() && known.rival.seen_ms == 0 && known.lease_token != 0 &&
-         known.location == location && known.checked_ms != 0 && now_ms - known.checked_ms <= max_age_ms;
+  return known.restorable() && known.problem.empty() && known.lease_token != 0 && known.location == location &&
+         known.checked_ms != 0 && now_ms - known.checked_ms <= max_age_ms;
 }
 
 }  // namespace troupe::backup

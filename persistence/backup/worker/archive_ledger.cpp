@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
 
 namespace troupe::backup {
@@ -101,9 +102,8 @@ std::vector<std::string> archive_ledger::on_listed(const listing_check::result& 
   }
   state_.repository_id = check.repository_id;
   state_.location = location;
-  if (may_write) state_.lease_token = check.lease_token;
-  state_.rival = {};
-  const auto archived_before = check.listing.series > series_of(state_.base_name) ? 0 : state_.archived;
+  if (may_write) state_.lease_token = check.admitted.token;
+  const auto archived_before = check.listing.series != series_of(state_.base_name) ? 0 : state_.archived;
   plan_from_listing(check, may_write);
   adopt_test(check.last_test);
   if (!may_write) return {};
@@ -127,8 +127,7 @@ std::vector<std::string> archive_ledger::on_listed(const listing_check::result& 
 }
 
 void archive_ledger::plan_from_listing(const listing_check::result& check, bool may_write) {
-  writer_ = check.admitted.writer;
-  starts_timeline_ = check.admitted.new_timeline;
+  admitted_ = check.admitted;
   const auto base_before = state_.base_name;
   set_listing(check.listing);
   if (state_.base_name != base_before || now_.base_ms == 0) now_.base_ms = now_.now_ms;
@@ -140,10 +139,10 @@ void archive_ledger::plan_from_listing(const listing_check::result& check, bool 
   // A backup that a faster clock has dated ages from when it was first seen. Otherwise each listing would postpone its replacement.
   now_.base_ms = base != nullptr ? std::min(base->taken_ms, now_.base_ms) : 0;
   now_.base_wanted = base != nullptr && !check.can_read_newest;
-  const auto id = writer_.origin.history.id;
+  const auto id = admitted_.writer.origin.history.id;
   now_.base_outdated = base != nullptr && (base->key != check.key_id || (id != 0 && base->history.id != id));
   // A stopping node has only seconds for its last transactions, so it leaves the backlog to the next worker.
-  now_.archived = base != nullptr ? archive_resume_point(listing_, may_write ? now_.archived : 0) : 0;
+  now_.archived = base != nullptr ? archive_resume_point(listing_, may_write ? now_.archived : 0) : admitted_.archived;
   if (base == nullptr) now_.verified_ms = 0;
 }
 
@@ -153,7 +152,7 @@ void archive_ledger::set_listing(contents all) {
   const auto covered = intact_coverage_of(listing_);
   state_.catalog = catalog_of(listing_, covered, state_);
   // Retention itself leaves gaps between the backups that do not keep their log.
-  const auto horizon = plan_retention(listing_, retained_, now_.now_ms).log_horizon(listing_.series).value_or(0);
+  const auto horizon = plan_retention(listing_, retained_, now_.now_ms).log_horizon(listing_).value_or(0);
   auto gaps = covered.gaps;
   std::erase_if(gaps, [&](const gap& one) { return one.after < horizon; });
   state_.gaps = static_cast<std::uint32_t>(
@@ -165,14 +164,14 @@ void archive_ledger::set_listing(contents all) {
   if (base.name != state_.base_name) now_.corrupted = false;
   if (end != state_.archived)
     state_.archived_ms = end == now_.archived && end != base.last ? log_end_ms_ : base.last_ms;
+  state_.other_head = other_head_of(listing_);
   state_.base_name = base.name;
   state_.restorable_from = base.checkpoint;
   state_.archived = end;
 }
 
-/// Of this timeline; null if there is none.
 const manifest* archive_ledger::newest_base() const {
-  return listing_.bases.empty() || starts_timeline_ ? nullptr : &listing_.bases.back();
+  return listing_.bases.empty() ? nullptr : &listing_.bases.back();
 }
 
 // ---- the log archive and base backups
@@ -206,7 +205,7 @@ bool archive_ledger::on_archived(const log_archiving::result& done, zxid_t in_ba
 
 void archive_ledger::on_base_begun() {
   // Otherwise the log goes on where it was, so that the previous base backup has it too.
-  if (now_.base_wanted || now_.base_ms == 0) now_.archived = now_.committed;
+  if (now_.base_wanted || now_.archived == 0) now_.archived = now_.committed;
   now_.base_wanted = false;
   now_.behind_base = 0;
   files_before_base_ = listing_.log.size();
@@ -221,7 +220,7 @@ void archive_ledger::on_base_taken(const base_backup::result& done) {
   now_.base_ms = done.listing.bases.empty() ? 0 : done.begun_ms;
   now_.corrupted = false;
   now_.base_outdated = false;
-  starts_timeline_ = false;
+  admitted_.succeeded.clear();
   if (now_.archived <= last) now_.behind_base = 0;
   // Log files may have been archived since the task's listing.
   auto all = done.listing;

@@ -18,7 +18,6 @@ class archive_ledger {
   void on_order(const work_order&);
   /// Returns the losses that the listing shows.
   std::vector<std::string> on_listed(const listing_check::result&, std::uint32_t location, bool may_write);
-  void on_lease_read(const rival_lease& rival) { state_.rival = rival; }
   void on_unavailable() { state_.unavailable = true; }
   /// For a stopped node, which has no listing to go by.
   void set_recovery_point(zxid_t archived) { state_.archived = archived; }
@@ -34,7 +33,7 @@ class archive_ledger {
   archive_state state() const;
   const situation& now() const { return now_; }
   const contents& listing() const { return listing_; }
-  const node_history& writer() const { return writer_; }
+  const admission& admitted() const { return admitted_; }
   /// True if archiving continues where a restorable range ends. Only there does a trimmed log leave a gap.
   bool is_at_end_of_range() const;
   /// The ensemble's digest at the latest transaction that the newest backup reaches. Nothing: more log has to be archived first.
@@ -53,8 +52,7 @@ class archive_ledger {
   archive_state state_;  ///< but for the fields that `state` takes from `now_`
   contents listing_;
   std::size_t files_before_base_ = 0;  ///< in `listing_.log` when the last base backup began
-  node_history writer_;
-  bool starts_timeline_ = false;   ///< the newest base backup in `listing_` is from before a restore or recovery
+  admission admitted_;
   std::int64_t log_end_ms_ = 0;    ///< the time of the last transaction that this worker has archived
   std::int64_t requested_ms_ = 0;  ///< the last test_record::failed_ms that has led to a restore test
   std::deque<tree::tree_sum> digests_;

@@ -61,7 +61,7 @@ bool log_merge::step(task_host& host) {
     if (files_.size() >= 2) repository.merge(files_);
   } catch (const corrupted_file&) {
     repository.forget_manifests();  // A backup by hand may have replaced a base backup, and its checksum.
-    const auto current = repository.list();
+    const auto current = repository.list(files_.back().series);
     for (const auto& base : current.bases) mark_corrupted_files(repository, current, base);
     throw;
   }

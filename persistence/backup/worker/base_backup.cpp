@@ -1,6 +1,5 @@
 #include "persistence/backup/worker/base_backup.hpp"
 
-#include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/fresh_checkpoint.hpp"
 
@@ -25,8 +24,7 @@ bool base_backup::step(task_host& host) {
   // Once a later backup is listed, `prune` takes our file for abandoned.
   const auto& own = prepared_.described;
   if (!all.bases.empty() && own.name < all.bases.back().name && !repository.has(own.file_name())) return true;
-  repository.publish_base(prepared_);
-  result_.listing = list_own_repository(repository);
+  result_.listing = publish(repository, prepared_, request_.admitted, request_.writer);
   const auto& taken = result_.taken.emplace(prepared_.described);
   log(severity::info, "base backup " + taken.name + ", " + std::to_string(taken.bytes) + " bytes in " +
                           std::to_string(host.now_ms() - result_.begun_ms) + " ms");
@@ -43,19 +41,20 @@ void base_backup::copy(task_host& host) {
 
 contents base_backup::list_own_repository(store& repository) const {
   repository.forget_manifests();
-  return list_as_owner(repository, request_.admitted, request_.writer);
+  return list_as_owner(repository, request_.admitted, request_.writer.writer);
 }
 
 bool pruning::step(task_host& host) {
   auto& repository = host.repository();
   const auto& rule = request_.rule;
   if (request_.checks_survivor) {
-    const auto all = repository.list();
+    const auto all = repository.list(request_.series);
     if (all.bases.empty()) return true;
     if (request_.downloads) require_disk_space(host, all.bases.back().bytes, "checking the retained backup");
     require_intact_survivor(repository, all, plan_retention(all, rule, host.now_ms()));
   }
-  for (const auto& old : repository.prune(rule, host.now_ms())) log(severity::info, "removed the backup " + old.name);
+  for (const auto& old : repository.prune(rule, host.now_ms(), request_.series))
+    log(severity::info, "removed the backup " + old.name);
   return true;
 }
 

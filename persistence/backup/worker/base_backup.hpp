@@ -2,7 +2,7 @@
 /// The tasks that add and remove base backups.
 
 #include "persistence/backup/operations/maintenance.hpp"
-#include "persistence/backup/ownership/comparison.hpp"
+#include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/worker/task.hpp"
 
 namespace troupe::backup {
@@ -15,7 +15,7 @@ class base_backup final : public task {
     std::uint64_t repository_id = 0;
     zxid_t committed = 0;
     contents admitted{};  ///< the listing by which the node was admitted
-    node_history writer{};
+    admission writer{};
     bool replace = false;  ///< a backup of the same name has failed its restore test
   };
   struct result {
@@ -45,6 +45,7 @@ class pruning final : public task {
  public:
   struct request {
     retention rule;
+    series_id series = 0;
     bool checks_survivor = false;  ///< no base backup was taken just now, so a retained one must prove intact
     bool downloads = false;        ///< as in restore_test::request
   };

@@ -1,8 +1,10 @@
 #include "persistence/backup/worker/listing_check.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 
 namespace troupe::backup {
 
@@ -21,16 +23,16 @@ bool listing_check::step(task_host& host) {
   return true;
 }
 
-contents listing_check::list(store& repository) const {
-  return request_.last_upload.empty() ? repository.list() : repository.list_with(request_.last_upload);
-}
-
 bool listing_check::is_unchanged(store& repository) {
   const auto& known = request_.known;
   if (request_.thorough) repository.forget_manifests();
-  result_.listing = list(repository);
+  result_.listing = request_.last_upload.empty() ? repository.list(series_of(known.base_name))
+                                                 : repository.list_with(request_.last_upload);
   const auto& all = result_.listing;
   if (!all.has_id || all.bases.empty() || all.bases.back().name != known.base_name) return false;
+  // The other head may be one that this ensemble succeeds.
+  const auto other = other_head_of(all);
+  if (!other.empty() && (request_.thorough || other != known.other_head)) return false;
   if (request_.thorough) require_repository_id(repository, known.repository_id);
   if (node_log(request_.node).lineage_at(request_.committed).history.id != request_.admitted->history.id) return false;
   const auto end = all.end_of(all.bases.back());
@@ -43,10 +45,10 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
   const auto& known = request_.known;
   auto& all = result_.listing;
   repository.forget_manifests();
-  all = list(repository);
+  all = request_.last_upload.empty() ? repository.list_readable() : repository.list_with(request_.last_upload);
   const auto id = read_repository_id(repository);
   // The file system may have been mounted or unmounted since the listing.
-  if (all.has_id != id.has_value()) all = repository.list();
+  if (all.has_id != id.has_value()) all = repository.list_readable();
   const auto known_id = known.location == request_.location ? known.repository_id : 0;
   if (known_id != 0 && !known.base_name.empty() &&
       std::ranges::count(all.every_base(), known.base_name, &manifest::name) == 0)
@@ -57,44 +59,41 @@ listing_check::finding listing_check::seek_admission(task_host& host) {
     for (const auto& problem : all.problems) log(severity::warning, problem);
 
   if (node_log(request_.node).is_replaced()) return finding::must_wait;
-  result_.admitted = admit(repository, all, id, {request_.node, request_.committed, known});
-  auto& admitted = result_.admitted;
-  if ((request_.may_write || needs_lease(admitted)) && !lease_has_expired(host)) return finding::must_wait;
-  // The files after a gap can only be compared with a node that has got as far.
-  if (request_.may_write) admitted.must_reach = std::max(admitted.must_reach, admitted.archived);
-  if (request_.committed < admitted.must_reach) return finding::node_lags;
-
-  const auto after_previous = all.bases.empty() ? "" : " after " + all.bases.back().name;
-  all = all.of_series(admitted.series);
+  result_.repository_id = id.value_or(known_id);
+  const auto found = enter_timeline(host, id, true);
+  if (found != finding::admitted) return found;
+  all = all.of_series(result_.admitted.series);
   for (const auto& corrupted : result_.admitted.corrupted) std::erase(all.log, corrupted.piece);
   result_.can_read_newest = !all.bases.empty() && repository.can_read(all.bases.back());
   result_.key_id = repository.key_id();
-  result_.repository_id = id.value_or(known_id);
-  if (!request_.may_write) return finding::admitted;
-  require_working_operations(host);
-  repair(repository);
-  if (result_.repository_id == 0) result_.repository_id = host.new_repository_id();
-  if (!id) write_repository_id(repository, result_.repository_id);
-  result_.lease_token = known.lease_token != 0 ? known.lease_token : host.new_repository_id();
-  if (admitted.is_fork)
-    log(severity::warning,
-        "this ensemble was rolled back or cloned, and lacks archived transactions: its backups start a new timeline" +
-            after_previous);
-  else if (admitted.new_timeline)
-    log(severity::info, "this ensemble was restored or recovered: its backups start a new timeline" + after_previous);
-  return finding::admitted;
+  if (request_.may_write) repair(repository);
+  return found;
 }
 
-bool listing_check::lease_has_expired(task_host& host) {
-  const auto claim = claim_of(result_.admitted, result_.listing, request_.addresses);
-  const auto lease = check_foreign_lease(host.repository(), claim, request_.known, host.now_ms());
-  result_.rival = lease.rival;
-  follows_other_holder_ = lease.exists;
-  lease.require_no_other_owner();
-  if (lease.remaining_ms != 0 && request_.may_write && lease.rival != request_.known.rival)
-    log(severity::info, "waiting " + std::to_string(lease.remaining_ms / 1000 + 1) +
-                            " s for the previous ensemble's lease on the repository to expire");
-  return lease.remaining_ms == 0;
+listing_check::finding listing_check::enter_timeline(task_host& host, std::optional<std::uint64_t> id, bool may_adopt) {
+  auto& repository = host.repository();
+  auto& admitted = result_.admitted;
+  admitted = admit(repository, result_.listing, id,
+                   {request_.node, request_.committed, request_.known, request_.addresses, host.new_repository_id(),
+                    !request_.may_write, false, may_adopt});
+  if (request_.committed < admitted.must_reach) return finding::node_lags;
+  if (!request_.may_write) return admitted.new_timeline ? finding::must_wait : finding::admitted;
+  if (!result_.operations) require_working_operations(host);
+  if (result_.repository_id == 0) result_.repository_id = host.new_repository_id();
+  if (!id) write_repository_id(repository, result_.repository_id);
+  if (admitted.adopts && request_.lease_ms != 0 &&
+      !claim_lease(host, {request_.node, 0, admitted.token, admitted.series, request_.lease_ms, request_.addresses}))
+    return enter_timeline(host, id, false);
+  if (admitted.new_timeline) {
+    if (admitted.series != 0 && admitted.token != request_.known.lease_token)
+      log(severity::info, "the backups start a new timeline, as they do after a reboot of all machines or a restore");
+    return finding::admitted;
+  }
+  for (const auto& [series, state] : std::exchange(admitted.succeeded, {})) {
+    repository.retire(series, state);
+    result_.listing.timelines.at(series).retired = state;
+  }
+  return finding::admitted;
 }
 
 void listing_check::require_working_operations(task_host& host) {
@@ -104,10 +103,7 @@ void listing_check::require_working_operations(task_host& host) {
   const auto& verdict = result_.operations.emplace(test_operations(host.repository(), file, host.now_ms()));
   // A full repository accepts no file, and only the pruning after this check can make room. Other writes fail by themselves.
   if (verdict.faulty == operation::write) return;
-  // A lease that cannot be renewed expires although its holder runs.
-  const bool lease_proves_nothing = follows_other_holder_ && verdict.faulty == operation::overwrite;
-  if (verdict.prevents_backups() || lease_proves_nothing)
-    throw backup_error(problem_kind::faulty_operation, verdict.text());
+  if (verdict.prevents_backups()) throw backup_error(problem_kind::faulty_operation, verdict.text());
 }
 
 void listing_check::repair(store& repository) {

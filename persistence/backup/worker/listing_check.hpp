@@ -1,5 +1,5 @@
 #pragma once
-/// Finds out what the repository holds, and whether it is this ensemble's.
+/// Finds out what the repository holds, and which timeline is this ensemble's.
 
 #include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/repository/coverage.hpp"
@@ -20,6 +20,7 @@ class listing_check final : public task {
     std::optional<lineage> admitted{};  ///< nothing: `known` may be out of date
     bool thorough = false;              ///< the repository id and the manifests are read again in any case
     member_addresses addresses{};
+    std::int64_t lease_ms = 0;  ///< the duration of a first lease; 0: the worker writes none
     bool tests_operations = false;
     std::string test_file{};    ///< of the worker's last test of the operations; empty: there was none
     std::string last_upload{};  ///< the newest log file that no listing has shown yet; empty: there is none
@@ -37,8 +38,6 @@ class listing_check final : public task {
     std::uint64_t repository_id = 0;
     bool can_read_newest = false;
     std::string key_id{};
-    std::uint64_t lease_token = 0;
-    std::optional<rival_lease> rival{};  ///< nothing: the lease was not read
   };
 
   explicit listing_check(request wanted) : request_(std::move(wanted)) {}
@@ -46,16 +45,14 @@ class listing_check final : public task {
 
  private:
   bool step(task_host&) override;
-  contents list(store&) const;
   bool is_unchanged(store&);
   finding seek_admission(task_host&);
-  bool lease_has_expired(task_host&);
+  finding enter_timeline(task_host&, std::optional<std::uint64_t> repository_id, bool may_adopt);
   void require_working_operations(task_host&);
   void repair(store&);
 
   request request_;
   result result_;
-  bool follows_other_holder_ = false;  ///< of the lease
 };
 
 /// A gap in the log after the newest base backup.

@@ -87,7 +87,7 @@ void restore_test::record(task_host& host) {
     } else if (!all.corrupted.empty()) {
       // A failed test is followed by a new base backup, so no later test would read the files that it has marked.
       repository.forget_manifests();
-      recheck_marked_files(repository, repository.list());
+      recheck_marked_files(repository, repository.list(all.series));
     }
   } catch (const unreadable_file& e) {
     log(severity::warning, std::string("earlier backups were not checked for corruption: ") + e.what());

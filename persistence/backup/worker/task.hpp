@@ -38,7 +38,6 @@ enum class workload : std::uint8_t {
 struct task_failure {
   problem_kind kind = problem_kind::other;
   std::string text;
-  bool is_lease_renewed = false;  ///< by another ensemble
 };
 
 class task {
@@ -53,7 +52,7 @@ class task {
       needs_admission_ = true;
       log(severity::info, e.what());
     } catch (const backup_error& e) {
-      failure_ = {e.kind(), e.what(), dynamic_cast<const lease_renewed*>(&e) != nullptr};
+      failure_ = {e.kind(), e.what()};
     } catch (const std::exception& e) {
       failure_ = {problem_kind::other, e.what()};
     }
@@ -63,7 +62,7 @@ class task {
 
   virtual workload next_workload() const { return workload::urgent; }
   const std::optional<task_failure>& failure() const { return failure_; }
-  /// The task has ended without a result or a failure, because the repository has another id.
+  /// The task has ended without a result or a failure, because the repository has changed.
   bool needs_admission() const { return needs_admission_; }
   const std::vector<notice>& notices() const { return notices_; }
 

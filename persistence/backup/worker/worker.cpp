@@ -74,8 +74,7 @@ task_failure worker::missing_guard() const {
     return {problem_kind::faulty_operation, operations_->text()};
   if (at(lane::lease).failures >= renewals_within_lease)
     return {problem_kind::faulty_operation,
-            "the lease cannot be renewed, so nothing keeps clones of this ensemble out of the repository; the server "
-            "log has the error"};
+            "the lease cannot be renewed, so nothing shows that this ensemble runs; the server log has the error"};
   if (protection_.is_absent) return {problem_kind::other, protection_.problem};
   return {problem_.kind, {}};
 }
@@ -191,15 +190,18 @@ void worker::schedule_lease() {
   lease_is_long_ = is_long;
   const auto duration_ms = lease_duration_ms(is_long ? idle_interval_ms : usual_ms) / settings_.lease_divisor;
   at(lane::lease)
-      .running.emplace(lease_renewal(node_, follows_check ? 0 : known.repository_id, known.lease_token,
-                                     ledger_.listing().series, duration_ms, settings_.addresses));
+      .running.emplace(lease_renewal({node_, follows_check ? 0 : known.repository_id, known.lease_token,
+                                      ledger_.listing().series, duration_ms, settings_.addresses}));
 }
 
 void worker::start_listing_check() {
   listing_check::request wanted{node_, now().committed, ledger_.state(), settings_.location, may_write()};
-  if (admitted_) wanted.admitted = ledger_.writer().origin;
+  if (admitted_) wanted.admitted = ledger_.admitted().writer.origin;
   wanted.thorough = listing_wanted_ || next_step(settings_.when, now()) == step::restore_test;
   wanted.addresses = settings_.addresses;
+  if (settings_.renews_lease)
+    wanted.lease_ms =
+        lease_duration_ms(lease_renewal_interval_ms(settings_.when.log_every_ms)) / settings_.lease_divisor;
   wanted.tests_operations = !operations_ || operations_->faulty != operation::none;
   wanted.test_file = test_file_;
   wanted.last_upload = last_upload_;
@@ -213,9 +215,10 @@ void worker::start_background(step next) {
   background_begun_at_ = now().committed;
   closes_gap_ = now().base_wanted;
   if (std::exchange(pruning_wanted_, false)) {
-    running.emplace(pruning({retention_rule(), std::exchange(pruning_is_overdue_, false), settings_.downloads}));
+    running.emplace(pruning(
+        {retention_rule(), ledger_.listing().series, std::exchange(pruning_is_overdue_, false), settings_.downloads}));
   } else if (next == step::base) {
-    running.emplace(base_backup({node_, id, now().committed, ledger_.listing(), ledger_.writer(), now().corrupted}));
+    running.emplace(base_backup({node_, id, now().committed, ledger_.listing(), ledger_.admitted(), now().corrupted}));
     ledger_.on_base_begun();
   } else if (next == step::restore_test) {
     running.emplace(restore_test({id, ledger_.listing(), *ledger_.digest_to_compare(), settings_.downloads}));
@@ -255,8 +258,6 @@ void worker::on_ended(const listing_check& check) {
   admitted_ = !check.failure() && (result.found == finding::unchanged || result.found == finding::admitted);
   if (!result.test_file.empty()) test_file_ = result.test_file;
   if (result.operations) adopt_operations(*result.operations);
-  if (result.rival) ledger_.on_lease_read(*result.rival);
-  if (result.rival && result.rival->seen_ms != 0) holds_lease_ = false;
   if (check.failure()) {
     holds_lease_ = false;
     // A full disk of this node says nothing about the repository.
@@ -269,8 +270,7 @@ void worker::on_ended(const listing_check& check) {
     at(lane::archive).retry_ms = now().now_ms + std::min(check_again_ms, settings_.longest_retry_ms);
     ended_ = order_.node_stopped;
     if (result.found != finding::node_lags) return;
-    if (ended_ && result.admitted.confirmed && !result.admitted.new_timeline)
-      ledger_.set_recovery_point(result.admitted.must_reach);
+    if (ended_ && result.admitted.confirmed) ledger_.set_recovery_point(result.admitted.must_reach);
     if (!lags_since_ms_) lags_since_ms_ = now().now_ms;
     if (now().now_ms - *lags_since_ms_ <= settings_.lag_timeout_ms) return;
     holds_lease_ = false;
@@ -278,10 +278,8 @@ void worker::on_ended(const listing_check& check) {
     return fail(lane::archive, {problem_kind::foreign_repository,
                                 "the repository goes up to " + persistence::zxid_text(result.admitted.must_reach) +
                                     ", and this node only to " + persistence::zxid_text(now().committed) +
-                                    ". Unless the node is catching up, the backups are of another ensemble of this "
-                                    "name; give each ensemble its own repository. If this ensemble was rolled back, "
-                                    "its backups resume with its next transaction, or after " +
-                                    take_over_command});
+                                    ". Unless the node is catching up, this ensemble is a clone or was rolled back. "
+                                    "Its backups then begin a new timeline with its next transaction"});
   }
   if (const auto& tested = result.protection; tested && tested->problem != protection_.problem) {
     if (!tested->problem.empty()) log(severity::warning, tested->problem);
@@ -365,9 +363,7 @@ void worker::on_ended(const restore_test& test) {
 void worker::on_ended(const lease_renewal& renewal) {
   auto& failures = at(lane::lease).failures;
   failures = renewal.failure() ? failures + 1 : 0;
-  if (failures == 1)
-    log(severity::warning,
-        "cannot renew the lease that keeps clones out of the repository: " + renewal.failure()->text);
+  if (failures == 1) log(severity::warning, "cannot renew the lease in the repository: " + renewal.failure()->text);
 }
 
 // ---- problems

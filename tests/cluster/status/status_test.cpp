@@ -166,29 +166,16 @@ TEST_CASE("only a minority is told to give up its data for another ensemble") {
   CHECK(told == expected);
 }
 
-TEST_CASE("beside the backups of another ensemble, a restore comes first unless that ensemble is alive") {
+TEST_CASE("beside the timeline of another ensemble, only the last remedy gives up data") {
   scene s;
-  s.backups().archive.unavailable = true;
-  s.backups().archive.cause = backup::problem_kind::foreign_repository;
+  s.backups().archive.other_head = "original";
   s.report(2).backups = s.report(3).backups = s.backups();
-  const auto steps = [&] {
-    std::vector<action> all;
-    for (const auto& one : s.first().remedies) all.push_back(one.step.what);
-    return all;
-  };
-  s.leader().znodes = 5;
-  CHECK(steps() == std::vector{action::restore, action::decide});
-  s.leader().znodes = 6;
-  CHECK(steps() == std::vector{action::restore, action::decide, action::restore, action::take_over_repository});
-  s.backups().archive.rival.seen_ms = 1;
-  s.report(2).backups = s.report(3).backups = s.backups();
-  CHECK(steps() == std::vector{action::decide, action::restore, action::take_over_repository});
-  // An absent observer may have more than the repository.
-  s.leader().znodes = 5;
-  s.view.members.members[1].observer = true;
-  s.stop(2);
-  CHECK(steps().front() == action::inspect_node);
-  CHECK(s.first().remedies.at(2).loses_data);
+  const auto found = s.first();
+  CHECK(found.id == "backup-forked");
+  REQUIRE(found.remedies.size() == 3);
+  CHECK(found.remedies[1].command.contains("--dry-run --timeline=original"));
+  CHECK(found.remedies[2].command.contains("backup retire original"));
+  CHECK(std::ranges::count(found.remedies, true, &remedy::loses_data) == 1);
 }
 
 TEST_CASE("the remedy for a node that serves with another host in its file has a step that a program can take") {
@@ -971,14 +958,6 @@ TEST_CASE("backups that are missing, late, failing or have a gap are reported") 
     s.backups().late = true;
     s.backups().archive.base_name = "1-1";
     expected = "backup-late";
-  }
-  SUBCASE("restored, and the lease is not read yet") {
-    s.backups().archive.repository_id = 7;
-    expected = "backup-paused";
-  }
-  SUBCASE("the previous lease still runs") {
-    s.backups().archive.rival.seen_ms = 1;
-    expected = "backup-paused";
   }
   SUBCASE("unavailable") {
     s.backups().archive.unavailable = true;

@@ -1,7 +1,8 @@
-// Who may write to a repository, with which key, and what a restore may chain together.
+// Into which timeline a node writes, with which key, and what a restore may chain together.
 
 #include "persistence/backup/ownership/admission.hpp"
 #include "persistence/backup/operations/manual_backup.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/restoring.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
@@ -23,7 +24,7 @@ struct two_ensembles : kept_node {
   }
 };
 
-TEST_CASE_FIXTURE(two_ensembles, "a foreign ensemble with later zxids and a trimmed log is refused") {
+TEST_CASE_FIXTURE(two_ensembles, "a foreign ensemble with later zxids and a trimmed log gets its own timeline") {
   SUBCASE("by the ids") {}
   SUBCASE("if the backups have no id") { std::filesystem::remove(data.path / persistence::history_file); }
   SUBCASE("if it has no id") { std::filesystem::remove(staging.data.path / persistence::history_file); }
@@ -32,9 +33,10 @@ TEST_CASE_FIXTURE(two_ensembles, "a foreign ensemble with later zxids and a trim
     persistence::write_history_file(staging.data.path, {7, {{8, 1}}});
   }
   fill_store();
-  CHECK_THROWS_WITH(work_as_staging(kept), doctest::Contains("another ensemble"));
-  CHECK_THROWS_WITH(back_up_by_hand(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
-  CHECK(kept.list().last_listed() == last());
+  work_as_staging(kept);
+  CHECK(series_of(back_up_by_hand(kept, {staging.data.path}, now_ms).name) != 0);
+  CHECK(kept.list(0).last_listed() == last());
+  CHECK(std::ranges::contains(heads_of(kept.list().timelines), 0U));
 }
 
 TEST_CASE_FIXTURE(two_ensembles, "a repository whose manifest is unreadable or corrupted is not empty") {
@@ -42,43 +44,40 @@ TEST_CASE_FIXTURE(two_ensembles, "a repository whose manifest is unreadable or c
   auto failing = by_commands("", "case %f in 0*.json) exit 1;; esac; ");
   CHECK_THROWS_WITH(work_as_staging(failing), doctest::Contains("the newest manifest cannot be read"));
   cut_off(kept.list().bases.back().name + ".json");
-  CHECK_THROWS_WITH(work_as_staging(kept), doctest::Contains("another ensemble"));
+  work_as_staging(kept);
+  CHECK(other_head_of(kept.list()) == "original");
 }
 
-TEST_CASE_FIXTURE(two_ensembles, "of two ensembles that find a repository empty, the slower one is refused") {
+TEST_CASE_FIXTURE(two_ensembles,
+                  "of two ensembles that find a repository empty, the slower backup by hand has to be repeated") {
   test_environment env(kept, now_ms);
   manual_backup slower(env, {staging.data.path});
   fill_store();
   CHECK_THROWS_WITH(slower.execute(), doctest::Contains("another ensemble"));
 }
 
-TEST_CASE_FIXTURE(two_ensembles, "the operator can give a repository to another ensemble") {
-  fill_store();
-  back_up_by_hand(kept, {.data = staging.data.path, .take_over = true}, now_ms);
+TEST_CASE_FIXTURE(two_ensembles, "of two backups by hand that are published at once, at most one stays") {
+  const auto empty = kept.list();
+  const auto writer = admit(kept, empty, {}, {staging.data.path, staging.last()});
+  auto base = kept.prepare_base(staging.data.path, staging.last(), now_ms, no_progress);
+  kept.upload_base(base, empty, false);
+  const auto first = kept.take(data.path, last(), now_ms);
+  CHECK_THROWS_AS(publish(kept, base, empty, writer), repository_changed);
+  CHECK(kept.list().bases.back().name == first.name);
+}
+
+TEST_CASE_FIXTURE(two_ensembles, "a worker that meets the claim of another one leaves the first timeline to it") {
+  settings.renews_lease = true;
+  kept.put_text(name_of(0, 0) + "_0000000000000002.claim", "claimed");
   work_as_staging(kept);
-  CHECK(coverage_of(kept.list()).gaps.at(0).new_timeline);
-  CHECK_THROWS_WITH(driven_worker(kept, data.path, settings, around).work(last()),
-                    doctest::Contains("another ensemble"));
+  CHECK(series_of(kept.list().bases.at(0).name) != 0);
+  CHECK_FALSE(kept.has(lease_name(0)));
 }
 
-TEST_CASE_FIXTURE(two_ensembles, "a take-over admits the worker of a node that has no id and no log to compare") {
-  std::filesystem::remove(data.path / persistence::history_file);
-  std::filesystem::remove(staging.data.path / persistence::history_file);
+TEST_CASE_FIXTURE(two_ensembles, "log files without a base backup keep their timeline to themselves") {
   fill_store();
-  staging.node.state->write(staging.node.database->take_delta());
-  CHECK(back_up_by_hand(kept, {.data = staging.data.path, .take_over = true}, now_ms).records == 0);
-  CHECK_NOTHROW(work_as_staging(kept));
-}
-
-TEST_CASE_FIXTURE(two_ensembles, "log files without a base backup admit only an ensemble from the same repository") {
-  fill_store();
-  auto listed = kept.list();
-  listed.bases.clear();
-  constexpr std::uint64_t repository_id = 5;
-  const write_request request{staging.data.path, staging.last()};
-  CHECK_THROWS_WITH(admit(kept, listed, repository_id, request), doctest::Contains("another ensemble"));
-  persistence::write_history_file(staging.data.path, repository_ancestor(repository_id).child(7, last()));
-  CHECK_NOTHROW(admit(kept, listed, repository_id, request));
+  kept.remove_file(kept.list().bases.back().name + ".json");
+  CHECK(admit(kept, kept.list(), {}, {staging.data.path, staging.last()}).series != 0);
 }
 
 TEST_CASE_FIXTURE(kept_node, "a restore does not apply the log of another history, merged or not") {
@@ -115,8 +114,8 @@ TEST_CASE_FIXTURE(two_ensembles, "backups by hand go on after an earlier release
   kept.take(data.path, last(), now_ms);
   persistence::write_history_file(data.path, identity);
   lose_log();
-  CHECK_THROWS_WITH(back_up_by_hand(kept, {staging.data.path}, now_ms), doctest::Contains("another ensemble"));
-  CHECK(back_up_by_hand(kept, {data.path}, now_ms).last == last());
+  CHECK(series_of(back_up_by_hand(kept, {data.path}, now_ms).name) == 0);
+  CHECK(series_of(back_up_by_hand(kept, {staging.data.path}, now_ms).name) != 0);
 }
 
 TEST_CASE_FIXTURE(kept_node, "an outage during a restore test is not taken for corruption") {

@@ -1,6 +1,7 @@
 // Clones and rollbacks that have the repository of their original.
 
 #include "persistence/backup/operations/ensemble_restore.hpp"
+#include "persistence/backup/operations/maintenance.hpp"
 #include "persistence/backup/operations/manual_restore_test.hpp"
 #include "persistence/backup/operations/recovery.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
@@ -48,12 +49,22 @@ struct original_and_copy : kept_node {
   /// By a new worker.
   void archive(kept_node& of) {
     auto& known = env.records[of.data.path];
+    settings.location = env.repository_location();
     around.report = [&known](const archive_state& state) { known = state; };
     driven_worker worker(kept, of.data.path, settings, around, known);
     for (int step = 0; step < 4; ++step) {
       now_ms += settings.when.log_every_ms;
       worker.work(of.last());
     }
+  }
+  void reboot(const kept_node& of) { env.records[of.data.path].lease_token = 0; }
+  /// A copy of a data directory has the record, but not the token.
+  void clone_record() {
+    env.records[copy.data.path] = env.records[data.path];
+    reboot(copy);
+  }
+  std::string timeline_of(const kept_node& of) {
+    return timeline_name_of(kept.list(), series_of(env.records[of.data.path].base_name));
   }
   void let_lease_expire() { now_ms += 60'000; }
   bool restores(const kept_node& expected, const std::string& timeline = "") {
@@ -72,12 +83,14 @@ TEST_CASE_FIXTURE(original_and_copy,
   CHECK_THROWS_WITH(require_backups_of(copy.data.path, copy.last(), kept, kept.list()),
                     doctest::Contains("logs differ"));
   env.records[copy.data.path].lease_token = env.records[data.path].lease_token;
-  archive(copy);
-  CHECK(restores(*this));
   let_lease_expire();
   archive(copy);
   lead_epoch(copy, 6, 61, 1);
   archive(copy);
+  CHECK(env.records[copy.data.path].other_head == "original");
+  CHECK_THROWS_AS(restores(copy), several_heads);
+  kept.prune({.keep = 1}, now_ms);
+  retire_timeline(env, "original");
   CHECK(restores(copy));
   CHECK(restores(*this, "original"));
   CHECK(timelines_of(kept.list()).size() == 2);
@@ -90,51 +103,113 @@ TEST_CASE_FIXTURE(original_and_copy,
   CHECK(restores(copy));
 }
 
-TEST_CASE_FIXTURE(original_and_copy, "a clone of an idle ensemble gets the repository only from the operator") {
+TEST_CASE_FIXTURE(original_and_copy, "a machine and its clone that boot together write two timelines") {
+  clone_record();
+  reboot(*this);
+  settings.keep = 1;
+  lead_epoch(*this, 3, 30, 2);
+  lead_epoch(copy, 3, 31, 5);
+  SUBCASE("the clone first") { archive(copy); }
+  SUBCASE("the original first") {}
+  archive(*this);
+  let_lease_expire();
+  archive(copy);
+  archive(*this);
+  CHECK(env.records[data.path].other_head == timeline_of(copy));
+  CHECK(env.records[copy.data.path].other_head == timeline_of(*this));
+  CHECK_THROWS_AS(restores(*this), several_heads);
+  CHECK_THROWS_AS(prune_repository(env, {.keep = 1}, false), several_heads);
+  CHECK(restores(*this, timeline_of(*this)));
+  CHECK(restores(copy, timeline_of(copy)));
+
+  retire_timeline(env, timeline_of(copy));
+  CHECK(restores(*this));
+  let_lease_expire();
+  kept.prune({.keep = 1, .period_ms = settings.when.every_ms * 1000}, now_ms);
+  CHECK(kept.list().other_bases.empty());
+  CHECK(restores(*this));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "a clone neither displaces nor prunes the timeline of an idle original") {
+  clone_record();
+  settings.keep = 1;
+  settings.when.every_transactions = 1;
   lead_epoch(copy, 3, 31, 1);
   archive(copy);
   env.while_sleeping = [&] { archive(*this); };
-  CHECK_THROWS_WITH(manual_backup(env, {.data = copy.data.path, .take_over = true}),
-                    doctest::Contains("holds the lease"));
-  for (int i = 0; i < 3; ++i) archive(*this);
+  CHECK_THROWS_AS(restores(copy), several_heads);
+  // The original stops, and the clone reboots.
   let_lease_expire();
-  CHECK_THROWS_WITH(archive(copy), doctest::Contains("still running"));
-  CHECK_THROWS_WITH(manual_backup(env, {copy.data.path}), doctest::Contains("still running"));
-  CHECK(restores(*this));
-
-  manual_backup(env, {.data = copy.data.path, .take_over = true}).execute();
+  reboot(copy);
   lead_epoch(copy, 4, 41, 1);
   archive(copy);
-  CHECK(restores(copy));
+  archive(copy);
+  CHECK_THROWS_AS(restores(copy), several_heads);
+  CHECK(restores(*this, "original"));
 }
 
-TEST_CASE_FIXTURE(original_and_copy,
-                  "a clone respects the lease of an earlier release, and a take-over by another ensemble") {
-  kept.put_text(lease_name, R"({"timeline": "", "written": 1, "expires": )" + std::to_string(now_ms + 30'000) + "}");
+TEST_CASE_FIXTURE(original_and_copy, "a clone at other addresses does not succeed a stopped original") {
+  settings.addresses = {"1=a:1", "2=b:1"};
+  archive(*this);
+  clone_record();
+  let_lease_expire();
+  settings.addresses = {"1=c:1", "2=d:1"};
+  settings.keep = 1;
   lead_epoch(copy, 3, 31, 1);
   archive(copy);
+  CHECK_THROWS_AS(restores(copy), several_heads);
+  CHECK(restores(*this, "original"));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "the operator can undo the succession of an identical clone") {
+  clone_record();
+  lead_epoch(copy, 3, 31, 1);
+  archive(copy);
+  CHECK(restores(copy));
+  CHECK_THROWS_WITH(retire_timeline(env, timeline_of(copy)), doctest::Contains("only current timeline"));
+  retire_timeline(env, timeline_of(copy), data.path);
   CHECK(restores(*this));
-  env.records[data.path].lease_token = 0;
-  manual_backup(env, {.data = data.path, .take_over = true}).execute();
-  CHECK_THROWS_WITH(archive(copy), doctest::Contains("still running"));
-  CHECK_NOTHROW(archive(*this));
 }
 
-TEST_CASE_FIXTURE(kept_node, "at other addresses, only a restored ensemble takes an expired lease by itself") {
-  kept.put_text(lease_name,
-                R"({"timeline": "", "written": 1, "expires": 2, "token": "7", "members": ["1=a:1", "2=b:1"]})");
-  const auto claim = [&](const char* timeline, const char* address) {
-    check_foreign_lease(kept, {.timeline = timeline, .addresses = {address}}, {}, now_ms).require_no_other_owner();
-  };
-  CHECK_THROWS_WITH(claim("recovered-0x5", "1=c:1"), doctest::Contains("other addresses (1=a:1, 2=b:1)"));
-  CHECK_NOTHROW(claim("recovered-0x5", "2=b:1"));
-  CHECK_NOTHROW(claim("62403f3d-at-0x5", "1=c:1"));
+TEST_CASE_FIXTURE(original_and_copy, "reboots leave one head, and every moment before them") {
+  settings.keep = 2;
+  settings.when.every_ms = now_ms * 10;
+  const auto first = last();
+  for (epoch_t epoch = 3; epoch < 8; ++epoch) {
+    lead_epoch(*this, epoch, 10 * epoch, 2);  // No worker has archived these, and the checkpoint has passed them.
+    node.state->write(node.database->take_delta());
+    reboot(*this);
+    let_lease_expire();
+    archive(*this);
+    CHECK(env.records[data.path].other_head.empty());
+    CHECK(env.records[data.path].gaps == 0);
+  }
+  const auto all = kept.list();
+  CHECK(all.bases.size() == 3);  // The first of the period stays.
+  REQUIRE(coverage_of(all).ranges.size() == 1);
+  CHECK(restores(*this));
+  CHECK(inherited_log(all).contains(make_zxid(4, 1)));
+  for (const auto zxid : {first, make_zxid(4, 1), make_zxid(7, 1)})
+    CHECK(ensemble_restore(env, {.when = {.zxid = zxid}}).plan().point.zxid == zxid);
+  CHECK(ensemble_restore(env, {.base_name = all.bases.front().name}).plan().point.zxid == last());
 }
 
-TEST_CASE("the lease names the machine of a standalone node, which has no peer address") {
-  const auto addresses = addresses_of({{{.id = 1}}});
-  REQUIRE(addresses.size() == 1);
-  CHECK(addresses.front().starts_with("standalone on "));
+TEST_CASE_FIXTURE(original_and_copy, "a listing that is cut short after the repository id is noticed") {
+  reboot(*this);
+  archive(*this);
+  target_options options;
+  options.scratch = data.path;
+  const auto place = backups.path.string();
+  options.commands = {"false", "cp " + place + "/%f %p", "LC_ALL=C ls " + place + " | sed '$d'", "false"};
+  CHECK_THROWS_WITH(store(open_target(options), {}).list(), doctest::Contains("`list` does not work"));
+}
+
+TEST_CASE_FIXTURE(kept_node, "a recovery watches only the leases that have the address of a member") {
+  kept.put_text(lease_name(0), R"({"timeline": "", "written": 1, "expires": 2, "members": ["1=a:1 on here"]})");
+  const auto other = next_series(0, 7);
+  kept.put_text(lease_name(other), to_json(lease_record{"", 1, 3, 7, {"1=b:1"}}, other));
+  CHECK(read_lease_term(kept, {"1=a:1"}).expires_ms == 2);
+  CHECK(read_lease_term(kept, {"1=b:1"}).expires_ms == 3);
 }
 
 TEST_CASE_FIXTURE(original_and_copy, "a restore of the undone branch stays apart from the other branch") {
@@ -143,6 +218,7 @@ TEST_CASE_FIXTURE(original_and_copy, "a restore of the undone branch stays apart
   lead_epoch(copy, 3, 31, 3);
   let_lease_expire();
   archive(copy);
+  retire_timeline(env, "original");
   ensemble_restore(env, {.when = {.time_ms = now_ms - 30'000}}).plan();
   CHECK(persistence::has(env.warnings, "--timeline=original"));
   persistence::scratch fresh;
@@ -174,10 +250,11 @@ TEST_CASE_FIXTURE(original_and_copy,
   else
     CHECK_NOTHROW(require_backups_of(fresh.path, first, kept, kept.list()));
 
-  const auto series = admit(kept, kept.list(), {}, {fresh.path, first}).series;
-  auto base = kept.prepare_base(fresh.path, first, now_ms, no_progress, series);
-  kept.upload_base(base, kept.list(), false);
-  kept.publish_base(base);
+  const auto writer = admit(kept, kept.list(), {}, {fresh.path, first});
+  auto base = kept.prepare_base(fresh.path, first, now_ms, no_progress, writer.series);
+  kept.upload_base(base, kept.list(writer.series), false);
+  publish(kept, base, kept.list(writer.series), writer);
+  CHECK(other_head_of(kept.list()).empty());
   CHECK(inherited_log(kept.list()).contains(make_zxid(3, 1)) == !is_fork);
   CHECK(choose(kept.list(), {.zxid = make_zxid(3, 1)}).has_value() == !is_fork);
   CHECK(restores(*this, "original"));
@@ -199,16 +276,6 @@ TEST_CASE_FIXTURE(original_and_copy, "a recovery leaves out a fork in the folder
   CHECK(persistence::has(env.warnings, "damaged is not used"));
 }
 
-TEST_CASE_FIXTURE(original_and_copy, "a moved ensemble continues the timeline when the lease has expired") {
-  lead_epoch(copy, 3, 31, 1);
-  archive(copy);
-  CHECK(restores(*this));
-  let_lease_expire();
-  archive(copy);
-  CHECK(restores(copy));
-  CHECK(kept.list().every_base().size() == 1);
-}
-
 TEST_CASE_FIXTURE(original_and_copy, "an uncommitted tail is not a fork") {
   const auto committed = copy.last();
   lead_epoch(copy, 3, 31, 2);
@@ -221,18 +288,28 @@ TEST_CASE_FIXTURE(original_and_copy, "an uncommitted tail is not a fork") {
   CHECK(relation_at(copy.last()) == zab::relation::fork);
 }
 
-TEST_CASE_FIXTURE(original_and_copy,
-                  "without a lease, or without a write since a rollback, only --take-over starts a timeline") {
+TEST_CASE_FIXTURE(original_and_copy, "backups by hand share a timeline until their histories fork") {
+  kept.remove_file(lease_name(0));
+  reboot(*this);
   lead_epoch(*this, 3, 30, 3);
+  CHECK(series_of(manual_backup(env, {data.path}).execute().name) == 0);
+  lead_epoch(copy, 3, 31, 1);
+  const auto forked = series_of(manual_backup(env, {copy.data.path}).execute().name);
+  lead_epoch(copy, 4, 41, 1);
+  CHECK(series_of(manual_backup(env, {copy.data.path}).execute().name) == forked);
+  CHECK_THROWS_AS(restores(copy), several_heads);
+  CHECK(restores(*this, "original"));
+  CHECK(restores(copy, timeline_name_of(kept.list(), forked)));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "a worker retires the backup by hand of a node that lacked its token") {
+  const auto known = env.records[data.path];
+  reboot(*this);
+  lead_epoch(*this, 3, 30, 1);
+  CHECK(series_of(manual_backup(env, {data.path}).execute().name) != 0);
+  env.records[data.path] = known;
   archive(*this);
-  std::filesystem::remove(backups.path / lease_name);
-  SUBCASE("without a write") {}
-  SUBCASE("without a lease") {
-    lead_epoch(copy, 3, 31, 1);
-    CHECK_THROWS_WITH(manual_backup(env, {copy.data.path}), doctest::Contains("--take-over"));
-  }
-  manual_backup(env, {.data = copy.data.path, .take_over = true}).execute();
-  CHECK(restores(copy));
+  CHECK(heads_of(kept.list().timelines) == std::vector<series_id>{0});
 }
 
 TEST_CASE_FIXTURE(original_and_copy, "a restore does not join a base backup with the log of another fork") {

@@ -73,7 +73,7 @@ TEST_CASE_FIXTURE(kept_node, "nothing but an initialization writes to a place th
   CHECK_THROWS_WITH(k.work(last()), remedy);
   CHECK(k.state().unavailable);
   CHECK_FALSE(is_repository(kept.file_names()));
-  CHECK_FALSE(kept.has(lease_name));
+  CHECK_FALSE(kept.has(lease_name(0)));
 
   CHECK(initialize_repository(kept, 5) == 5);
   CHECK(initialize_repository(kept, 6) == 5);
@@ -155,9 +155,10 @@ TEST_CASE_FIXTURE(daily_backups, "a corrupted backup does not drive out the log 
 }
 
 TEST_CASE_FIXTURE(daily_backups, "a pin keeps its backup, but neither the log nor the backups after it") {
-  CHECK_THROWS_WITH(pin_backup(kept, "../other"), doctest::Contains("there is no backup"));
+  test_environment env(kept, now_ms);
+  CHECK_THROWS_WITH(pin_backup(env, "../other"), doctest::Contains("there is no backup"));
   CHECK_THROWS_WITH(unpin_backup(kept, bases[0].name), doctest::Contains("is not pinned"));
-  pin_backup(kept, bases[0].name);
+  pin_backup(env, bases[0].name);
   settings.keep = 1;
   CHECK(state_of_new_worker().gaps == 0);
   const auto all = kept.list();
@@ -167,7 +168,7 @@ TEST_CASE_FIXTURE(daily_backups, "a pin keeps its backup, but neither the log no
 
   unpin_backup(kept, bases[0].name);
   CHECK(kept.prune({.keep = 1}, now_ms).at(0).name == bases[0].name);
-  CHECK(pin_backup(kept, "") == bases[3].name);
+  CHECK(pin_backup(env, "") == bases[3].name);
 }
 
 }  // namespace

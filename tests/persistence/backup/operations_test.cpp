@@ -10,7 +10,6 @@
 #include "persistence/backup/ownership/repository_id.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/private_directory.hpp"
-#include "persistence/backup/worker/lease.hpp"
 #include "persistence/directory/opening_plan.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "persistence/log/commit_point.hpp"
@@ -408,8 +407,8 @@ TEST_CASE_FIXTURE(operated_node,
   }
   kept.prune({.keep = 1}, now_ms);
   const write_request request{fresh.path, node_log(fresh.path).last()};
-  CHECK(admit(kept, kept.list(), 7, request).new_timeline);
-  CHECK_THROWS_WITH(admit(kept, kept.list(), 8, request), Contains("another ensemble"));
+  CHECK(admit(kept, kept.list(), 7, request).succeeded.contains(0));
+  CHECK(admit(kept, kept.list(), 8, request).succeeded.empty());
 }
 
 TEST_CASE_FIXTURE(operated_node, "a new ensemble begins above the epochs of the data that it replaces") {
@@ -467,19 +466,6 @@ TEST_CASE_FIXTURE(operated_node, "the plan of a restore counts no ephemeral znod
   const ensemble_restore operation(env, {.into = {fresh.path}});
   const auto planned = operation.plan().point.znodes;
   CHECK(planned == operation.execute().point.znodes);
-}
-
-TEST_CASE_FIXTURE(operated_node, "a clock that is set back does not prolong the wait for a lease") {
-  kept.put_text(lease_name, R"({"timeline": "other", "written": 1000000000, "expires": 1000012000})");
-  archive_state known;
-  const auto remaining_at = [&](std::int64_t time_ms) {
-    const auto lease = check_foreign_lease(kept, {}, known, time_ms);
-    known.rival = lease.rival;
-    return lease.remaining_ms;
-  };
-  CHECK(remaining_at(now_ms) > 0);
-  now_ms -= 3'600'000;
-  CHECK(remaining_at(now_ms + remaining_at(now_ms)) == 0);
 }
 
 /// No data directory exists in the real file system.

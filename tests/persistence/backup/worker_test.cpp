@@ -360,10 +360,11 @@ TEST_CASE_FIXTURE(kept_node, "an ensemble does not go on in the backups of anoth
   k.work(other.last());  // it may only lag
   now_ms += 60'000;
   k.work(other.last());
-  CHECK(persistence::has(k.state().problem, "another ensemble of this name"));
+  CHECK(persistence::has(k.state().problem, "is a clone or was rolled back"));
   while (other.last() <= end) other.create();
-  CHECK_THROWS_WITH(k.work(other.last()), doctest::Contains("transaction log differs"));
-  CHECK(kept.list().log.size() == 2);
+  k.work(other.last());
+  CHECK(k.state().other_head == "original");
+  CHECK(kept.list(0).last_listed() == end);
 }
 
 TEST_CASE_FIXTURE(kept_node, "a gap that stays open for lack of disk space is not a failed restore test") {
@@ -549,29 +550,27 @@ TEST_CASE_FIXTURE(kept_node, "a restore test that has killed its worker is not r
   CHECK_FALSE(kept.last_test_record().has_value());
 }
 
-TEST_CASE_FIXTURE(kept_node, "a restored ensemble starts a timeline, and the one before it is refused from then on") {
+TEST_CASE_FIXTURE(kept_node,
+                  "a restored ensemble starts a timeline, and the one before it becomes a head again if it grows") {
   fill_store();
   kept_node restored;
   while (restored.last() <= last()) restored.create();
   persistence::write_mark(restored.data.path, "1a2b3c4d");
   persistence::write_history_file(restored.data.path, kept.list().bases.back().history.child(7, last()));
 
-  archive_state has_backups_elsewhere;
-  has_backups_elsewhere.base_name = "00000001-0000000100000001";
   now_ms += 1;
   driven_worker k(kept, restored.data.path, settings, around);
   k.work(restored.last());
   CHECK(k.state().archived == restored.last());
   CHECK(k.state().verified_ms == 0);
   CHECK(kept.list().bases.back().timeline == "1a2b3c4d");
-  CHECK_THROWS_WITH(driven_worker(kept, data.path, settings, around).work(last()),
-                    doctest::Contains("another ensemble"));
+  CHECK(k.state().other_head.empty());
 
-  restored.create();
-  persistence::write_mark(restored.data.path, "5e6f7a8b");
-  CHECK_THROWS_WITH(
-      driven_worker(kept, restored.data.path, settings, around, has_backups_elsewhere).work(restored.last()),
-      doctest::Contains("another ensemble"));
+  create();
+  driven_worker replaced(kept, data.path, settings, around);
+  replaced.work(last());
+  CHECK(replaced.state().other_head.starts_with("t8001"));
+  CHECK(heads_of(kept.list().timelines).size() == 2);
 }
 
 TEST_CASE_FIXTURE(kept_node, "a backup that is killed as it reads does not keep the node from using its pages again") {
@@ -804,7 +803,7 @@ TEST_CASE_FIXTURE(kept_node, "an idle ensemble keeps its lease with fewer than 2
   for (const auto end_ms = now_ms + 2 * settings.idle_after_ms; now_ms < end_ms; now_ms += 5000) k.work(last());
   requests = 0;
   for (const auto end_ms = now_ms + day_ms; now_ms < end_ms; now_ms += 10'000) {
-    REQUIRE(check_foreign_lease(kept, {}, {}, now_ms).remaining_ms > 0);
+    REQUIRE(read_lease_term(kept, {}).expires_ms > now_ms);
     k.work(last());
   }
   MESSAGE(requests, " requests");

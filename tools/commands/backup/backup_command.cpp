@@ -1,4 +1,4 @@
-/// `troupe backup init|now|list|verify|prune|pin|unpin`.
+/// `troupe backup init|now|list|verify|prune|retire|pin|unpin`.
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,6 +16,7 @@
 #include "persistence/backup/operations/manual_restore_test.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/repository_id.hpp"
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/worker/plan.hpp"
 #include "persistence/directory/directory_state.hpp"
 #include "persistence/directory/pause.hpp"
@@ -51,7 +52,6 @@ struct backup_options {
   std::string name;
   std::size_t keep = 0;
   std::int64_t keep_days = -1;  ///< negative: as configured
-  bool take_over = false;
   bool new_key = false;
   bool accepts_data_loss = false;
   bool dry_run = false;
@@ -165,12 +165,13 @@ int take_now(backup_options& o) {
   to.share_with_node(data);
   command_environment env(o.place, to);
   const auto is_current = has_other_voters(data) ? node_serves_soon(env, data) : std::optional(true);
-  backup::manual_backup operation(env, {data, o.take_over, o.new_key});
+  backup::manual_backup operation(env, {data, o.new_key});
   const auto& plan = operation.plan();
   auto last = plan.committed;
   if (o.dry_run) {
     std::cout << data.string() << " would be backed up as of " << zxid_text(last)
-              << (plan.admitted.new_timeline ? ", as a new timeline of the repository" : "")
+              << (plan.admitted.new_timeline && plan.admitted.series != 0 ? ", as a new timeline of the repository"
+                                                                          : "")
               << "; nothing was changed\n";
   } else {
     const auto made = with_progress("backup", [&](const auto& told) { return operation.execute(told); });
@@ -195,8 +196,9 @@ int take_now(backup_options& o) {
         "after " +
         zxid_text(last) + "; run the command in the node's container and as the node's user" +
         (o.accepts_data_loss ? "" : ", or add --accept-data-loss"));
-  if (plan.owner_unknown)
-    complain("the earlier backups in this repository have no history id; check that they are of this ensemble");
+  if (const auto other = o.dry_run ? "" : backup::other_head_of(to.list(plan.admitted.series)); !other.empty())
+    complain("another ensemble has the timeline " + other +
+             " in the repository, so a restore needs --timeline; see `troupe backup list` and `troupe backup retire`");
   return std::cout.flush() && (!may_lose_writes || o.accepts_data_loss) ? 0 : 1;
 }
 
@@ -244,7 +246,7 @@ int prune(const backup_options& o) {
   auto repository = open_store(o.place);
   command_environment env(o.place, repository);
   require_own_repository(env, o.place.configured_data());
-  const auto plan = backup::prune_repository(env, rule, o.dry_run);
+  const auto plan = backup::prune_repository(env, rule, o.dry_run, o.place.configured_data());
   if (plan.expired.empty() && o.keep == 1 && has_only_first_backup(repository.list()))
     complain(
         "nothing can be removed, because the only base backup needs the whole log archive. To free that space, run "
@@ -262,12 +264,20 @@ int set_pin(const backup_options& o, bool pinned) {
   command_environment env(o.place);
   backup::require_known_repository(env, o.place.configured_data());
   if (pinned) {
-    const auto name = backup::pin_backup(env.repository(), o.name);
+    const auto name = backup::pin_backup(env, o.name, o.place.configured_data());
     std::cout << "pinned " << name << "\n";
   } else {
     backup::unpin_backup(env.repository(), o.name);
     std::cout << "unpinned " << o.name << "\n";
   }
+  return std::cout.flush() ? 0 : 1;
+}
+
+int retire(const backup_options& o) {
+  command_environment env(o.place);
+  backup::require_known_repository(env, o.place.configured_data());
+  backup::retire_timeline(env, o.name, o.place.configured_data());
+  std::cout << "retired " << o.name << "; `troupe restore --timeline` can restore it until retention removes it\n";
   return std::cout.flush() ? 0 : 1;
 }
 
@@ -327,9 +337,6 @@ run_command add_backup(CLI::App& app) {
   };
   auto* now = add("now", "Takes a base backup of a running or stopped node.");
   now->add_option("--data", options->data, "the data-dir of a node, on this machine")->type_name("DATA-DIR");
-  now->add_flag("--take-over", options->take_over,
-                "claims a repository that has refused this ensemble, such as a clone or a restore drill; stop\n"
-                "the previous ensemble first");
   now->add_flag("--new-key", options->new_key, "encrypts with the given key although the repository's key is lost");
   now->add_flag("--accept-data-loss", options->accepts_data_loss,
                 "succeeds although the last writes may be missing, because the node does not serve");
@@ -348,6 +355,8 @@ run_command add_backup(CLI::App& app) {
       ->add_option("--keep-days", options->keep_days,
                    "also retains the base backups that are younger than this; overrides keep-for")
       ->type_name("DAYS");
+  auto* retiring = add("retire", "Gives up one of several current timelines, such as that of a clone.");
+  retiring->add_option("timeline", options->name, "as `troupe backup list` prints it")->required();
   auto* pinning = add("pin", "Keeps a base backup, whatever the retention, until it is unpinned.");
   pinning->add_option("name", options->name, "the base backup, as `troupe backup list` prints it (the newest)");
   auto* unpinning = add("unpin", "Leaves a pinned base backup to retention again.");
@@ -355,7 +364,7 @@ run_command add_backup(CLI::App& app) {
   auto* initializing = add("init", "Creates a backup repository. An existing one stays as it is.");
   for (auto* one : {pruning, initializing})
     one->add_flag("--dry-run", options->dry_run, "only prints what would change");
-  for (auto* one : {now, listing, verifying, pruning, pinning, unpinning, initializing})
+  for (auto* one : {now, listing, verifying, pruning, retiring, pinning, unpinning, initializing})
     shorten_help(*one, {"--data", "--all", "--keep", "--json"});
   auto* serving = add_service(*command, *service);
   auto snapshot = std::make_shared<snapshot_service::options>();
@@ -364,10 +373,11 @@ run_command add_backup(CLI::App& app) {
     if (*serving) backup_service::run(*service);
     if (*snapshotting) snapshot_service::run(*snapshot);
     find_repository(*options, command->get_subcommands().front()->count("--repository") != 0);
-    const bool maintains = *initializing || *pruning || *pinning || *unpinning;
+    const bool maintains = *initializing || *pruning || *retiring || *pinning || *unpinning;
     if (*now || maintains) require_writable_repository(*options);
     if (maintains) require_no_drill(options->place);
     if (*pinning || *unpinning) return set_pin(*options, pinning->parsed());
+    if (*retiring) return retire(*options);
     if (*now) return take_now(*options);
     if (*initializing) return init_repository(*options);
     if (*listing) return list_backups(options->place, options->json);

@@ -1,8 +1,10 @@
 #include "tools/commands/backup/backup_list.hpp"
 
+#include <functional>
 #include <iostream>
 
 #include "base/clock.hpp"
+#include "base/text.hpp"
 #include "persistence/backup/ownership/known_repository.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
@@ -59,14 +61,10 @@ listed_series list_series(const backup::store& from, const backup::contents& fil
 
 repository_listing listing_of(const backup::store& from, const backup::contents& all, zxid_t known_archived) {
   repository_listing result{.verified = from.last_test_record(), .timelines = backup::timelines_of(all)};
-  const auto each_series = all.each_series();
-  for (const auto& series : each_series)
-    for (const auto& base : series.bases)
-      result.bases.push_back({base, series.end_of(base), all.pinned.contains(base.name)});
-  for (const auto& earlier : each_series) {
-    if (earlier.series == all.series) break;
-    result.series.push_back(list_series(from, earlier, 0));
-  }
+  for (const auto& base : all.every_base())
+    result.bases.push_back({base, all.seen_from(base.name).end_of(base), all.pinned.contains(base.name)});
+  for (const auto& other : all.each_series())
+    if (other.series != all.series) result.series.push_back(list_series(from, other, 0));
   result.series.push_back(list_series(from, all, known_archived));
   result.series.back().is_current = true;
   return result;
@@ -86,12 +84,13 @@ void print_listing(const repository_listing& listing) {
       if (gap) std::cout << gap->text() << "\n";
     }
     if (!series.is_current)
-      std::cout << "the timeline ends at " << zxid_text(series.last)
-                << ", and a new one begins that may use the same zxids\n";
+      std::cout << "the timeline ends at " << zxid_text(series.last) << ", and the next one may use the same zxids\n";
   }
   if (listing.timelines.size() < 2) return;
   for (const auto& one : listing.timelines)
-    std::cout << "timeline " << one.name << ": " << zxid_text(one.first) << " to " << zxid_text(one.last) << "\n";
+    std::cout << "timeline " << one.name << ": " << zxid_text(one.first) << " to " << zxid_text(one.last)
+              << (one.is_head ? ", current" : "") << (one.members.empty() ? "" : ", written by ")
+              << joined(one.members, " ", std::identity()) << "\n";
 }
 
 json_value base_backups_json(const repository_listing& listing) {
@@ -131,7 +130,10 @@ json_value listing_json(const repository_listing& listing) {
         {"name", last_test->name}, {"at_ms", last_test->verified_ms}, {"last_zxid", zxid_text(last_test->last)}};
   auto timelines = json_value::array();
   for (const auto& one : listing.timelines)
-    timelines.push_back({{"name", one.name}, {"first_zxid", zxid_text(one.first)}, {"last_zxid", zxid_text(one.last)}});
+    timelines.push_back({{"name", one.name},
+                         {"first_zxid", zxid_text(one.first)},
+                         {"last_zxid", zxid_text(one.last)},
+                         {"current", one.is_head}});
   return {{"bases", base_backups_json(listing)},
           {"verified", std::move(verified)},
           {"ranges", restorable_ranges_json(listing)},

@@ -48,11 +48,13 @@ backup::store store_at(const kept_history& h) {
   return open_store(repository);
 }
 
-backup::contents backups_in(const fs::path& place, backup::store& from) {
-  auto all = from.list();
+backup::contents backups_in(const kept_history& h, backup::store& from) {
+  const auto place = path_of(h);
+  command_environment env(h.repository, from);
+  auto all = names_backup(place) ? from.list(backup::series_of(place.stem().string()))
+                                 : backup::list_own_head(env, h.repository.configured_data());
   for (const auto& problem : all.problems) complain(problem);
   if (names_backup(place)) {
-    all = all.of_series(backup::series_of(place.stem().string()));
     std::erase_if(all.bases, [&](const backup::manifest& m) { return m.name != place.stem(); });
     all.log.clear();
   }
@@ -80,7 +82,7 @@ std::unique_ptr<tree::database> kept_history::tree_at(std::optional<zxid_t> zxid
                          [&](const auto& told) { return directory.tree_at(zxid.value_or(directory.last()), told); });
   }
   auto from = store_at(*this);
-  const auto all = backups_in(path, from);
+  const auto all = backups_in(*this, from);
   const backup::moment when{zxid, {}};
   progress_bar bar("reading the backup");
   return backup::restore(from, all, backup::choose_base(all, "", when), when, std::ref(bar))->take_tree();
@@ -90,7 +92,7 @@ void kept_history::for_each_record(zxid_t first, const std::function<bool(const 
   const auto path = path_of(*this);
   if (!holds_node(path)) {
     auto from = store_at(*this);
-    auto all = backups_in(path, from);
+    auto all = backups_in(*this, from);
     omit_marked_files(all);
     if (const auto warning = from.omit_backups_without_key(all); !warning.empty()) complain(warning);
     command_environment env(repository, from);

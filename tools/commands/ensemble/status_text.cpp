@@ -126,8 +126,6 @@ std::string standby_text(const status::ensemble_view& view) {
 std::string backups_text(const backup::status& state, std::int64_t now_ms) {
   const auto& archive = state.archive;
   const auto age = [&](std::int64_t at_ms) { return status::duration_text(now_ms - at_ms) + " ago"; };
-  if (archive.base_ms == 0 && archive.cause == backup::problem_kind::foreign_repository)
-    return "\nbackups: the repository holds backups of another ensemble, or from before this ensemble lost its data\n";
   if (archive.base_ms == 0 && (archive.unavailable || archive.checked_ms == 0))
     return "\nbackups: unknown, because the ensemble has not read the repository yet\n";
   auto text =

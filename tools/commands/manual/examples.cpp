@@ -56,6 +56,7 @@ constexpr auto help_examples = std::to_array<help_example>({
     {"Run a restore test of the newest base backup", "troupe backup verify --config-file=/etc/troupe/node.conf"},
     {"Remove old base backups, but retain at least the newest seven",
      "troupe backup prune --keep=7 --config-file=/etc/troupe/node.conf"},
+    {"Give up the timeline that a clone has written", "troupe backup retire t8001a3f09c2e --repository=/backups"},
     {"Keep the newest base backup, whatever the retention", "troupe backup pin --config-file=/etc/troupe/node.conf"},
     {"Leave a pinned backup to retention again", "troupe backup unpin 00000001-0000000100000005 --repository=/backups"},
     {"Create the repository that the key `backup` names", "troupe backup init --config-file=/etc/troupe/node.conf"},
