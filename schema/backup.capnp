@@ -36,10 +36,10 @@ struct ArchiveState {
   problem @20 :Text;
   cause @24 :UInt8;
   leaseToken @25 :UInt64;
+  unused26 @26 :UInt64;
+  unused27 @27 :Int64;
+  unused28 @28 :Int64;
   otherHead @29 :Text;
-  rivalToken @26 :UInt64;
-  rivalExpiresMs @27 :Int64;
-  rivalSeenMs @28 :Int64;
 
   # cluster/backup/catalog.hpp
   bases @21 :List(Base);

@@ -15,7 +15,7 @@ enum class problem_kind : std::uint8_t {
   other,
   repository_access,
   repository_missing,
-  foreign_repository,
+  foreign_repository,  ///< the node lags behind the archive, and does not catch up
   key_mismatch,
   disk_space,
   corrupted_backup,
@@ -23,21 +23,12 @@ enum class problem_kind : std::uint8_t {
   faulty_operation,  ///< one operation of the repository does not work, and the text names it
 };
 
-/// The first running lease of another ensemble that a worker has found since the ensemble last held the lease.
-struct rival_lease {
-  std::uint64_t token = 0;
-  std::int64_t expires_ms = 0;
-  std::int64_t seen_ms = 0;  ///< 0: there is none
-
-  bool operator==(const rival_lease&) const = default;
-};
-
 /// Times are since 1970; 0 means never.
 struct archive_state {
   // ---- the repository
   std::uint64_t repository_id = 0;  ///< 0: the ensemble has not used a repository yet
   std::uint32_t location = 0;       ///< checksum of the configured address at which that id was found
-  bool unavailable = false;         ///< it is missing, unreadable, or belongs to another ensemble
+  bool unavailable = false;         ///< it is missing or unreadable, or the node lags behind it
   std::int64_t checked_ms = 0;      ///< when its listing was last compared with this state
 
   // ---- the newest base backup and the log after it
@@ -69,7 +60,6 @@ struct archive_state {
   // ---- the timeline (persistence/backup/ownership/admission.hpp)
   std::uint64_t lease_token = 0;  ///< 0: not known. A copy of a data directory does not inherit it
   std::string other_head{};       ///< the newest timeline that competes with the ensemble's; empty: there is none
-  rival_lease rival{};
 
   /// Every transaction from `restorable_from` to `archived` can be restored.
   bool restorable() const { return archived != 0 && !unavailable && !corrupted; }

@@ -95,9 +95,6 @@ void write(wire::ArchiveState::Builder to, const archive_state& from) {
   write_catalog(to, from.catalog);
   to.setLeaseToken(from.lease_token);
   to.setOtherHead(shortened_name(from.other_head).c_str());
-  to.setRivalToken(from.rival.token);
-  to.setRivalExpiresMs(from.rival.expires_ms);
-  to.setRivalSeenMs(from.rival.seen_ms);
 }
 
 archive_state read(wire::ArchiveState::Reader from) {
@@ -128,7 +125,6 @@ archive_state read(wire::ArchiveState::Reader from) {
   to.catalog = read_catalog(from);
   to.lease_token = from.getLeaseToken();
   to.other_head = shortened_name(wire::view(from.getOtherHead()));
-  to.rival = {from.getRivalToken(), from.getRivalExpiresMs(), from.getRivalSeenMs()};
   return to;
 }
 

@@ -23,7 +23,7 @@ struct restore_id {
   /// It is part of the id, because the id also reaches the nodes that join with an empty data directory.
   bool drill = false;
   std::string name{};
-  /// The counter of the series. After a fork, a zxid alone no longer names one transaction.
+  /// The series of the backup, or from 0.11.0 its counter. After a fork, a zxid alone no longer names one transaction.
   std::optional<std::uint64_t> series{};
   std::optional<zxid_t> zxid{};
   /// With it each machine gets the same epoch, whatever its clock and the repository say by then.

@@ -102,7 +102,7 @@ finding forked_backups(const std::string& other, node_id id, const node_commands
       {"If this ensemble is the right one, stop the backups of the other one, and retire its timeline. Retention then "
        "removes those backups.",
        node.for_node("backup retire " + other),
-       {action::take_over_repository, {id}},
+       {action::retire_timeline, {id}},
        true}};
   return found;
 }

@@ -36,7 +36,7 @@ enum class action : std::uint8_t {
   resync_node,
   recover,
   restore,
-  take_over_repository,
+  retire_timeline,
 };
 
 struct remedy_step {

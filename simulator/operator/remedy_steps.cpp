@@ -40,7 +40,7 @@ std::string counter_of(action what) {
                              "resync node",
                              "recover",
                              "restore",
-                             "take over repository"};
+                             "retire timeline"};
   return std::string("remedy: ") + names.at(static_cast<std::size_t>(what));
 }
 
@@ -141,7 +141,7 @@ bool remedy_steps::take_on_node(action what, node& one, const status::ensemble_v
     case action::inspect_node:
     case action::recover:
     case action::restore:
-    case action::take_over_repository:
+    case action::retire_timeline:
     case action::decide:
     case action::wait:
     case action::repair_network:
