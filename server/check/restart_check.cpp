@@ -11,6 +11,7 @@
 #include "server/check/hidden_paths.hpp"
 #include "server/check/own_certificate.hpp"
 #include "server/check/own_files.hpp"
+#include "server/check/own_memory.hpp"
 #include "server/check/own_ports.hpp"
 #include "server/check/peer_probe.hpp"
 #include "server/check/planned_start.hpp"
@@ -64,6 +65,7 @@ void check_own_machine(const node_config& file, const check_options& options, co
   if (errors.empty()) append(errors, premature_certificates(file));
   append(errors, open_doors(starting));
   append(errors, unusable_process_files(file));
+  if (is_running) append(errors, insufficient_memory(file, process_of_running_node(file.data_dir)));
   if (!errors.empty()) return;
   if (options.loads_plugins || file.plugins.empty()) open_node_types(file);
   // The comparison with ZooKeeper's files opens the transaction log, which a running node has locked.

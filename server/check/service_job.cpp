@@ -21,14 +21,24 @@ namespace {
 const std::filesystem::path runtime_units_folder = "/run/systemd/system";
 constexpr auto job_variable = "TROUPE_SERVICE_JOB";
 
-/// Follows the service's own lines. It removes whatever would act on the running node or on its files.
-constexpr auto job_settings = R"(
+/// Sorts after the drop-ins that apply to all services.
+constexpr auto job_drop_in = "~check.conf";
+
+/// Overrides the service's own lines. It removes whatever would act on the running node, on its files or on the machine.
+/// A verdict of the check is a success, so that no OnFailure= reports it. The unit then remains, to show its exit code.
+/// Credentials lie below the name of their unit, and the configuration has the path with the service's name.
+constexpr auto job_settings = R"([Unit]
+FailureAction=none
+SuccessAction=none
+StartLimitAction=none
 [Service]
+BindReadOnlyPaths=-/run/credentials/%n:/run/credentials/troupe.service
 Type=oneshot
-RemainAfterExit=no
+RemainAfterExit=yes
 Restart=no
 RestartForceExitStatus=
 SuccessExitStatus=
+SuccessExitStatus=1 2
 WatchdogSec=0
 TimeoutStopSec=1s
 PIDFile=
@@ -42,6 +52,18 @@ ExecStop=
 ExecStopPost=
 )";
 
+/// systemd would take these specifiers for the name of the job.
+std::string with_name_of_service(std::string_view line) {
+  std::string text;
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    const auto word = line.substr(at, line[at] == '%' ? 2 : 1);
+    const bool is_short_name = word.size() == 2 && std::string_view("NpPjJ").contains(word[1]);
+    text += word == "%n" ? "troupe.service" : is_short_name ? "troupe" : word;
+    at += word.size() - 1;
+  }
+  return text;
+}
+
 /// The other groups are left out, because they would start or stop other units.
 std::string service_group_of_unit() {
   std::istringstream lines(output_of_program({"systemctl", "cat", "troupe.service"}));
@@ -51,7 +73,7 @@ std::string service_group_of_unit() {
     std::string word;
     std::istringstream(line) >> word;
     if (word.starts_with('[') && word.ends_with(']')) is_in_group = word == "[Service]";
-    if (is_in_group) text += line + "\n";
+    if (is_in_group) text += with_name_of_service(line) + "\n";
   }
   return text;
 }
@@ -79,6 +101,7 @@ class job_unit {
   ~job_unit() {
     std::error_code ignored;
     std::filesystem::remove(runtime_units_folder / name(), ignored);
+    std::filesystem::remove_all(drop_in_folder(), ignored);
     std::filesystem::remove_all(folder_, ignored);
   }
   job_unit(const job_unit&) = delete;
@@ -87,7 +110,7 @@ class job_unit {
   std::string name() const { return folder_.filename().string() + ".service"; }
 
   void install(const service_job& job) {
-    auto text = "[Unit]\nDescription=Troupe's restart check\n" + service_group_of_unit() + job_settings;
+    std::string text = job_settings;
     text += fmt::format("Environment={}=1\nTimeoutStartSec={}s\n", job_variable, job.timeout_s);
     text += "StandardInput=file:" + private_file("input", job.input) + "\n";
     text += "StandardOutput=file:" + private_file("output", "") + "\n";
@@ -95,8 +118,11 @@ class job_unit {
     for (const auto& one : job.folders) text += bind_line(one);
     const auto program = job.program.empty() ? bind_own_program(text) : job.program;
     text += "ExecStart=" + program.string() + " " + joined(job.arguments, " ", exec_word) + "\n";
-    // The copy keeps the mode, because the lines of a private drop-in may have secrets.
-    std::filesystem::copy_file(private_file("unit", text), runtime_units_folder / name());
+    // The copies keep the mode, because the arguments and the lines of a private drop-in may have secrets.
+    std::filesystem::create_directory(drop_in_folder());
+    std::filesystem::copy_file(private_file("drop-in", text), drop_in_folder() / job_drop_in);
+    const auto of_service = "[Unit]\nDescription=Troupe's restart check\n" + service_group_of_unit();
+    std::filesystem::copy_file(private_file("unit", of_service), runtime_units_folder / name());
   }
 
   std::string content_of(const std::string& file) const {
@@ -106,6 +132,8 @@ class job_unit {
   }
 
  private:
+  std::filesystem::path drop_in_folder() const { return runtime_units_folder / (name() + ".d"); }
+
   std::string private_file(const std::string& file, const std::string& content) const {
     const auto path = folder_ / file;
     std::ofstream stream(path, std::ios::binary);
@@ -164,14 +192,15 @@ std::optional<job_result> run_as_service(const service_job& job) {
   job_unit unit;
   unit.install(job);
   const bool has_succeeded = run_program({"systemctl", "--quiet", "start", unit.name()}).status == 0;
-  job_result result{0, unit.content_of("output"), unit.content_of("errors")};
-  if (has_succeeded) return result;
-  const auto outcome = unit_property(unit.name(), "Result");
-  result.exit_code = parse_integer<int>(unit_property(unit.name(), "ExecMainStatus")).value_or(0);
-  run_program({"systemctl", "--quiet", "reset-failed", unit.name()});
-  if (outcome == "timeout") return std::nullopt;
+  auto ended = show_unit(unit.name(), "Result,ExecMainStatus");
+  run_program({"systemctl", "--quiet", has_succeeded ? "stop" : "reset-failed", unit.name()});
+  const auto& outcome = ended["Result"];
+  // Without an answer of systemd, the check must not count as passed.
   constexpr int first_code_of_systemd = 200;
-  if (outcome == "exit-code" && result.exit_code < first_code_of_systemd) return result;
+  job_result result{parse_integer<int>(ended["ExecMainStatus"]).value_or(first_code_of_systemd),
+                    unit.content_of("output"), unit.content_of("errors")};
+  if (outcome == "timeout") return std::nullopt;
+  if ((has_succeeded || outcome == "exit-code") && result.exit_code < first_code_of_systemd) return result;
   throw std::runtime_error(
       fmt::format("{}the check has failed with the settings of troupe.service (result {}, status {}); `journalctl -u "
                   "{}` shows the cause",

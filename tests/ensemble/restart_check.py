@@ -213,6 +213,22 @@ class Secured(unittest.TestCase):
         self.assertNotIn("987654321", wait_for_finding(through_leader, "cannot-restart", "tls-key-password")["summary"])
 
 
+class Memory(unittest.TestCase):
+    client = harness.EnsembleTest.client
+
+    def test_a_memory_below_the_size_of_the_tree_fails_the_check(self):
+        self.ensemble = ensemble = SecuredEnsemble(1, {"ballast": "false"})
+        self.addCleanup(ensemble.close)
+        check = "node", "--check", "--config-file=" + ensemble.path(1, "node.conf")
+        self.assertEqual(harness.run(*check, "--set=memory=64MiB")[0], 0)
+        client = self.client(**ensemble.kazoo_options())
+        for number in range(60):
+            client.create(f"/{number}", bytes(1_000_000))
+        wait_for_equal(lambda: harness.run(*check, "--set=memory=64MiB")[0], 2)
+        self.assertIn("does not fit into 64 MiB of memory", harness.run(*check, "--set=memory=64MiB")[2])
+        self.assertEqual(harness.run(*check, "--set=memory=256MiB")[0], 0)
+
+
 class WithoutDiag(unittest.TestCase):
     def test_a_fresh_check_is_asked_for_by_http_or_through_the_process(self):
         ensemble = harness.Ensemble(3, {"ballast": "false", "four-letter-words": '["srvr"]'})

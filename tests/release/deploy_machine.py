@@ -143,11 +143,15 @@ class Ensemble(DeploymentTest):
         self.assert_goes_back('"122MiB"', r"node \d refuses writes: it uses .* of its 122")
 
     def lower_the_memory_below_the_tree(self):
-        self.assert_goes_back('"64MiB"', r"node \d has (exited|failed to start)\n.*memory")
+        before = self.pids()
+        self.configure("memory", '"64MiB"')
+        self.assertIn("does not fit into 64 MiB of memory", self.deploy(succeeds=False))
+        self.assertEqual(self.pids(), before)
+        self.configure("memory", '"1GiB"')
 
     def keep_a_revocation(self):
         self.here("troupe certs --dir=prod --revoke app")
-        self.configure("memory", '"64MiB"')
+        self.configure("memory", '"122MiB"')
         self.assertIn("the new files stay installed, because this step changes the file ca.crl", self.deploy(succeeds=False))
         self.configure("memory", '"1GiB"')
         self.deploy()
