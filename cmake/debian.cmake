@@ -1,7 +1,8 @@
 # Debian packages, by `cpack` in the build directory (`./dev package`): troupe, the node as a service, and troupe-dev, the library.
 # What only a package may install, since it lies outside the prefix or belongs to the system, is left out by `cmake --install`.
 set(service_files COMPONENT service EXCLUDE_FROM_ALL)
-install(FILES ${CMAKE_SOURCE_DIR}/packaging/node.conf DESTINATION /etc/troupe ${service_files})
+install(FILES ${CMAKE_SOURCE_DIR}/packaging/node.conf DESTINATION share/troupe ${service_files})  # postinst copies it once.
+install(DIRECTORY DESTINATION /etc/troupe ${service_files})
 install(FILES ${CMAKE_SOURCE_DIR}/packaging/troupe.service DESTINATION lib/systemd/system ${service_files})
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/packaging/container/entrypoint ${CMAKE_SOURCE_DIR}/packaging/container/troupe-pod
         DESTINATION share/troupe/container ${service_files})
@@ -50,7 +51,7 @@ set(CPACK_DEBIAN_SERVER_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "adduser, ca-certificates")  # the certificates: for backups in S3
 set(CPACK_COMPONENT_SERVER_DESCRIPTION "A node of a coordination service that ZooKeeper's clients use unchanged, as a service of systemd.")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
-    "${CMAKE_SOURCE_DIR}/packaging/debian/postinst;${CMAKE_SOURCE_DIR}/packaging/debian/prerm;${CMAKE_SOURCE_DIR}/packaging/debian/postrm;${CMAKE_SOURCE_DIR}/packaging/debian/conffiles")
+    "${CMAKE_SOURCE_DIR}/packaging/debian/postinst;${CMAKE_SOURCE_DIR}/packaging/debian/prerm;${CMAKE_SOURCE_DIR}/packaging/debian/postrm")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME troupe-dev)

@@ -109,6 +109,22 @@ dependencies_of_deb() {
   dpkg-deb --field "$artifacts/troupe_$version-$package_release"_*.deb Depends | sed 's/ ([^)]*)//g; s/,//g'
 }
 
+# The tests upgrade from this package, and go back to it. Debian's compiler has built that release, which brings no runtime.
+pack_former_deb() {
+  [ -z "${TROUPE_FORMER_DEB-}" ] || return 0
+  local release folder
+  release=$(awk 'END { print $1 }' tests/releases.txt)
+  folder=$PWD/build/former/$release-deb
+  if ! compgen -G "$folder/packages/troupe_*.deb" > /dev/null; then
+    mkdir -p "$folder"
+    git archive "$release" | tar x -C "$folder"
+    (cd "$folder" && cmake --preset release -DCMAKE_CXX_COMPILER=g++-12 && cmake --build --preset release --target installed &&
+      cd build/release && cpack -B "$folder/packages")
+  fi
+  TROUPE_FORMER_DEB=$(compgen -G "$folder/packages/troupe_*.deb")
+  export TROUPE_FORMER_DEB
+}
+
 make_machine_root() {
   local needs=()
   ! has_part deb || read -r -a needs < <(dependencies_of_deb)
@@ -199,7 +215,7 @@ release() {
   if has_part deb || has_part rpm; then needed+=(mmdebstrap systemd-container openssh-client); fi
   ! has_part disks || needed+=(e2fsprogs xfsprogs)
   ! has_part client || needed+=(clang-22 libgtest-dev)
-  ! has_part embedded || needed+=(g++-12)  # It built the plug-ins of the release before.
+  if has_part embedded || has_part deb; then needed+=(g++-12); fi  # It built the release before, and its plug-ins.
   step "install"
   use_python
   install_for_parts "${needed[@]}"
@@ -220,6 +236,7 @@ release() {
   build release troupe bank throwing_plugin
   ! has_part compose || build release client_actor
   ! has_part deb || build release installed
+  ! has_part deb || pack_former_deb
   ctest --preset release -L release -R "$tests" "${skipped[@]}"
   tests/support/skips.py --strict build/release/Testing/Temporary/LastTest.log
 }

@@ -3,6 +3,7 @@
 %global _build_id_links none
 %global _binary_payload w6.gzdio
 %global _binary_filedigest_algorithm 8
+%global restart_guard /run/systemd/system/troupe.service.d/failed-upgrade.conf
 
 Name: troupe
 Version: %{troupe_version}
@@ -42,6 +43,13 @@ id troupe > /dev/null 2>&1 || useradd --system --gid troupe --home-dir /var/lib/
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 [ "$1" != 1 ] || echo "Troupe is installed, and does not run yet. See /etc/troupe/node.conf, then: systemctl enable --now troupe"
 [ "$1" != 1 ] || echo "If Troupe is to replace ZooKeeper on this machine, do not start it. Use \`troupe migrate in\` instead."
+[ "$1" != 1 ] && [ -d /run/systemd/system ] || exit 0
+case $(systemctl is-active troupe.service) in inactive | failed | deactivating) exit 0 ;; esac
+/usr/bin/troupe node --check --as-service < /dev/null && exit 0
+# rpm goes on whatever this script returns, and then the former package restarts the node. So systemd has to refuse that.
+mkdir -p "$(dirname %{restart_guard})"
+printf '[Unit]\nRefuseManualStop=yes\n' > %{restart_guard}
+systemctl daemon-reload
 
 %preun
 [ "$1" != 0 ] || [ ! -d /run/systemd/system ] || systemctl disable --now troupe.service || true
@@ -49,7 +57,20 @@ id troupe > /dev/null 2>&1 || useradd --system --gid troupe --home-dir /var/lib/
 %postun
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload || true
-[ "$1" = 0 ] || timeout 300 systemctl try-restart troupe.service || echo "troupe has not started yet; see: journalctl -u troupe" >&2
+[ "$1" != 0 ] && [ ! -e %{restart_guard} ] || exit 0
+timeout 300 systemctl try-restart troupe.service && exit 0
+echo "troupe: the node has not started with the new release; journalctl -u troupe shows the cause." >&2
+echo "To go back, install version %{version}-%{release} again: rpm --upgrade --oldpackage FILE" >&2
+exit 1
+
+%posttrans
+[ -e %{restart_guard} ] || exit 0
+rm %{restart_guard}
+systemctl daemon-reload
+echo "troupe: the restart check has failed, so the node was not restarted. It runs the former release until it stops." >&2
+echo "To go on, correct the cause, and run: troupe node --check && systemctl restart troupe" >&2
+echo "To go back, install the former package again: rpm --upgrade --oldpackage FILE" >&2
+exit 1
 
 %files
 /opt/troupe

@@ -35,9 +35,10 @@ class DebianPackage(unittest.TestCase):
         self.assertNotIn("libstdc++", depends)
         self.assertIn("RUNTIME LIBRARY EXCEPTION", (self.root / "usr/share/doc/troupe/gcc-runtime-license.txt").read_text())
 
-    def test_its_configuration_is_kept_by_upgrades_and_listens_on_this_machine_only(self):
-        self.assertEqual((self.root / "DEBIAN" / "conffiles").read_text(), "/etc/troupe/node.conf\n")
-        printed = run(TROUPE, "node", "--config-file=%s" % (self.root / "etc/troupe/node.conf"), "--print-config")
+    def test_dpkg_does_not_manage_its_configuration_which_listens_on_this_machine_only(self):
+        self.assertFalse((self.root / "DEBIAN" / "conffiles").exists())
+        self.assertEqual(list((self.root / "etc/troupe").iterdir()), [])
+        printed = run(TROUPE, "node", "--config-file=%s" % (self.root / "usr/share/troupe/node.conf"), "--print-config")
         self.assertIn('client-address = "127.0.0.1"\n', printed)
         self.assertIn('data-dir = "/var/lib/troupe"\n', printed)
 

@@ -1,27 +1,38 @@
 """The service of the .deb, on machines with systemd."""
 
 import json
+import os
+import shutil
+import unittest
 
 from kazoo.client import KazooClient
 
 import artifacts
 import harness
 from service import ServicePackage
-from systemd_machines import MachinesTest, make_next_package
+from systemd_machines import MachinesTest, make_next_package, package
 from under_writes import UnderWrites
 
 NODE_CONF = "/etc/troupe/node.conf"
+DROP_IN = "/etc/systemd/system/troupe.service.d/test.conf"
+FORMER_DEB = os.environ.get("TROUPE_FORMER_DEB")
 
 
 class DebService(ServicePackage, MachinesTest, UnderWrites):
     def install(self):
         self.machines.install_troupe()
 
-    def upgrade(self, node=1):
+    def upgrade(self, node=1, succeeds=True):
         second = self.machines.share / "second.deb"
         if not second.exists():
             make_next_package(second)
-        self.sh(node, "apt-get install -y /share/second.deb")
+        return self.sh(node, "apt-get install -y /share/second.deb", succeeds=succeeds)
+
+    def failing_upgrade(self):
+        return self.upgrade(succeeds=False)
+
+    def finish_upgrade(self):
+        self.sh(1, "dpkg --configure troupe")
 
     def remove(self):
         self.assertIn("stay in /var/lib/troupe", self.sh(1, "apt-get remove -y troupe"))
@@ -50,6 +61,61 @@ class DebService(ServicePackage, MachinesTest, UnderWrites):
         self.remove()
         self.assertIn("Deleting this node's data: /var/lib/troupe", self.sh(1, "apt-get purge -y troupe"))
         self.assertEqual(self.sh(1, "find /etc /var/lib /var/log -name 'troupe*' ! -path '/var/lib/dpkg/*'"), "")
+
+    def test_an_operator_may_restart_a_node_whose_check_has_failed_the_upgrade(self):
+        self.start_service()
+        self.add_key('backup = {to = "/missing"}')
+        self.assertIn("could not take backups", self.failing_upgrade())
+        self.sh(1, "systemctl restart troupe")
+        before = self.main_pid()
+        self.finish_upgrade()
+        self.assertEqual(self.main_pid(), before)
+
+    @unittest.skipUnless(FORMER_DEB, "TROUPE_FORMER_DEB does not name the package of the release before")
+    def test_node_conf_is_untouched_by_an_upgrade_a_rollback_and_a_second_upgrade(self):
+        machines = self.boot("zoo1")
+        shutil.copy(FORMER_DEB, machines.share / "former.deb")
+        shutil.copy(package(), machines.share / "new.deb")
+        make_next_package(machines.share / "next.deb", changes_node_conf=True)
+        self.sh(1, "dpkg --install /share/former.deb")
+        self.sh(1, "openssl rand -hex 32 | install -m 640 -g troupe /dev/stdin /etc/peer-secret")
+        self.add_key('peer-secret = "/etc/peer-secret"')
+        self.sh(1, "systemctl start troupe && troupe cli create /a kept")
+        describe = f"ls -A /etc/troupe && stat --format='%i %a %U %y %z' {NODE_CONF} && cat {NODE_CONF}"
+        before = self.sh(1, describe)
+        for name in "new", "former", "new", "next", "former", "next":
+            self.sh(1, f"dpkg --install /share/{name}.deb")
+            self.assertEqual(self.sh(1, describe), before, name)
+            self.sh(1, f"test /proc/{self.main_pid()}/exe -ef /usr/bin/troupe")
+            self.assertIn("kept", self.sh(1, "troupe cli get /a"))
+        self.assertIn("from 9 to 10", self.sh(1, "troupe raise-feature-level"))
+        self.sh(1, "apt-get purge -y troupe && test ! -e /etc/troupe")
+
+    def test_the_restart_check_has_the_credentials_and_the_name_of_the_service(self):
+        self.boot("zoo1")
+        self.install()
+        self.sh(1, "troupe certs --dir=/root/certs --server-auth zoo1 && install -d -o troupe /srv/troupe.service-troupe")
+        self.machines.write(1, DROP_IN, "[Service]\nLoadCredential=node.pem:/root/certs/zoo1.pem\nWorkingDirectory=/srv/%n-%N\n")
+        self.add_key('secure-client-port = 2281\ntls-certificate = "/run/credentials/troupe.service/node.pem"\ntls-client-certificates = "none"')
+        self.assertIn("would start", self.sh(1, "systemctl daemon-reload && troupe node --check"))
+        self.assertIn("would start", self.sh(1, "systemctl start troupe && troupe node --check"))
+        self.sh(1, "systemctl stop troupe && echo broken > /root/certs/zoo1.pem")
+        self.assertIn("would not start", self.sh(1, "troupe node --check", succeeds=False))
+
+    def test_a_failed_restart_check_does_not_act_on_the_machine(self):
+        self.start_service()
+        before = self.main_pid()
+        self.machines.write(1, DROP_IN, "[Service]\nFailureAction=reboot\n")
+        # This folder applies to all services, and so to the check's own unit.
+        self.machines.write(1, "/etc/systemd/system/service.d/all.conf", "[Service]\nFailureAction=reboot\nExecStartPre=+/bin/touch /ran\n")
+        self.add_key("no-such-key = 1")
+        self.assertIn("no-such-key", self.sh(1, "systemctl daemon-reload; troupe node --check || test $? = 2"))
+        # A check that systemd cannot start fails as a unit, like one that times out.
+        self.machines.write(1, DROP_IN, "[Service]\nFailureAction=reboot\nWorkingDirectory=/missing\n")
+        self.assertIn("with the settings of troupe.service", self.sh(1, "systemctl daemon-reload && troupe node --check", succeeds=False))
+        self.assertNotIn("stopping", self.sh(1, "systemctl is-system-running || true"))
+        self.assertEqual(self.main_pid(), before)
+        self.assertEqual(self.sh(1, "find /run -name 'troupe-check-*'; find / -maxdepth 1 -name ran"), "")
 
     def test_a_purge_empties_a_mounted_data_disk_and_deletes_the_options(self):
         self.boot("zoo1")

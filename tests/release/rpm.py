@@ -17,8 +17,22 @@ class Rpm(ServicePackage, MachinesTest):
         self.sh(1, "rpm --nodeps --install /share/first.rpm")
 
     def upgrade(self):
+        self.assertNotIn("scriptlet failed", self.run_upgrade())
+
+    def run_upgrade(self):
+        """A failed script does not end the transaction, and whether it changes the exit code depends on rpm's version."""
         run(harness.SOURCE / "packaging/bundle/pack", "rpm", f"--build={BUILD}/release", "--release=2", f"--to={self.machines.share}")
-        self.sh(1, "rpm --nodeps --upgrade /share/troupe-*.rpm")
+        output = self.machines.run(1, "rpm --nodeps --upgrade /share/troupe-*.rpm").stdout
+        self.assertEqual(self.sh(1, "rpm --query troupe"), f"troupe-{VERSION}-2.{MACHINE}\n", output)
+        return output
+
+    def failing_upgrade(self):
+        output = self.run_upgrade()
+        self.assertIn("scriptlet failed", output)
+        return output
+
+    def finish_upgrade(self):
+        self.sh(1, "troupe node --check && systemctl restart troupe")
 
     def remove(self):
         self.sh(1, "rpm --nodeps --erase troupe")

@@ -4,7 +4,7 @@ import throwing_plugin
 
 
 class ServicePackage:
-    """A subclass is a MachinesTest that has install(), upgrade() and remove()."""
+    """A subclass is a MachinesTest that has install(), upgrade(), failing_upgrade(), finish_upgrade() and remove()."""
 
     def main_pid(self, node=1):
         return self.machines.unit_property(node, "troupe", "MainPID")
@@ -49,3 +49,18 @@ class ServicePackage:
         self.remove()
         self.sh(1, "pgrep --uid troupe", succeeds=False)
         self.sh(1, "test ! -e /usr/bin/troupe && test -e /var/lib/troupe/identity")
+
+    def test_an_upgrade_does_not_stop_a_node_that_would_not_start(self):
+        self.start_service()
+        before = self.main_pid()
+        self.sh(1, "echo 'no-such-key = 1' >> /etc/troupe/node.conf")
+        self.assertRegex(self.failing_upgrade(), "(?s)no-such-key.*the node was not restarted.*To go back")
+        self.assertEqual(self.main_pid(), before)
+        self.sh(1, "troupe cli create /still-served && sed -i /no-such-key/d /etc/troupe/node.conf")
+        self.finish_upgrade()
+        self.assertNotIn(self.main_pid(), ("0", before))
+
+    def test_an_upgrade_reports_a_start_that_fails_after_the_check(self):
+        self.start_service()
+        self.machines.write(1, "/etc/systemd/system/troupe.service.d/test.conf", "[Service]\nExecStartPre=/bin/false\n")
+        self.assertRegex(self.failing_upgrade(), "(?s)the node would start.*the node has not started.*To go back")

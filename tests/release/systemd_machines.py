@@ -56,14 +56,12 @@ def package():
 
 
 def make_next_package(file, changes_node_conf=False):
-    """Writes a package of the same executable with a higher revision.
-
-    If the package changes node.conf, dpkg has to choose between that file and the one that the user has edited."""
+    """Writes a package of the same executable with a higher revision."""
     files = artifacts.scratch()
     run("dpkg-deb", "--raw-extract", package(), files)
     run("sed", "-i", f"s/^Version: .*/Version: {artifacts.VERSION}-2/", files / "DEBIAN/control")
     if changes_node_conf:
-        run("sed", "-i", "$a ; A comment of the next release.", files / "etc/troupe/node.conf")
+        run("sed", "-i", "$a ; A comment of the next release.", files / "usr/share/troupe/node.conf")
     run("dpkg-deb", "-Znone", "--build", files, file)
 
 
