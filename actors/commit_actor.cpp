@@ -421,7 +421,8 @@ void commit_actor::follow_files(const msg::members_files& files) {
 }
 
 void commit_actor::allow_level() {
-  processor_.on_allowed_level(setup_.allowed_level(processor_.database().zxid()), env_.wall_ms(), effects_);
+  processor_.on_level_offer(setup_.offer());
+  processor_.on_allowed_level(setup_.allowed_level(), env_.wall_ms(), effects_);
 }
 
 void commit_actor::raise_level() {

@@ -118,7 +118,7 @@ class commit_actor : public isolated_actor<commit_inbox, commit_recipients> {
   void show_members();
   void follow_files(const msg::members_files&);
   void allow_level();
-  void raise_level();     ///< if we lead, and everybody allows it
+  void raise_level();     ///< of a new ensemble, if we lead
   void found_ensemble();  ///< if we lead, and it has no identity
   void announce_level();  ///< if it is another one than was announced last
   void stop_as_too_old(level_t);

@@ -27,32 +27,33 @@
 /// The table of subcommands, in the order of the help. ROW(NAME, TASK) stands for the function
 /// `run_command add_NAME(CLI::App&)` in tools/commands, which adds one subcommand with its description and options.
 /// TASK is the heading under which the help and the manual list the subcommand.
-#define TROUPE_SUBCOMMANDS(ROW)                     \
-  ROW(cli, "Everyday use")                          \
-  ROW(status, "Everyday use")                       \
-  ROW(why, "Everyday use")                          \
-  ROW(top, "Everyday use")                          \
-  ROW(init, "Run nodes")                            \
-  ROW(deploy, "Run nodes")                          \
-  ROW(apply, "Run nodes")                           \
-  ROW(up, "Run nodes")                              \
-  ROW(down, "Run nodes")                            \
-  ROW(node, "Run nodes")                            \
-  ROW(certs, "Run nodes")                           \
-  ROW(member, "Change a running ensemble")          \
-  ROW(transfer_leader, "Change a running ensemble") \
-  ROW(limit, "Change a running ensemble")           \
-  ROW(backup, "Back up and recover")                \
-  ROW(restore, "Back up and recover")               \
-  ROW(undelete, "Back up and recover")              \
-  ROW(recover, "Back up and recover")               \
-  ROW(migrate, "Migrate, import and export")        \
-  ROW(import, "Migrate, import and export")         \
-  ROW(export, "Migrate, import and export")         \
-  ROW(log, "Inspect stopped nodes and backups")     \
-  ROW(tree, "Inspect stopped nodes and backups")    \
-  ROW(diff, "Inspect stopped nodes and backups")    \
-  ROW(check, "Inspect stopped nodes and backups")   \
+#define TROUPE_SUBCOMMANDS(ROW)                         \
+  ROW(cli, "Everyday use")                              \
+  ROW(status, "Everyday use")                           \
+  ROW(why, "Everyday use")                              \
+  ROW(top, "Everyday use")                              \
+  ROW(init, "Run nodes")                                \
+  ROW(deploy, "Run nodes")                              \
+  ROW(apply, "Run nodes")                               \
+  ROW(up, "Run nodes")                                  \
+  ROW(down, "Run nodes")                                \
+  ROW(node, "Run nodes")                                \
+  ROW(certs, "Run nodes")                               \
+  ROW(member, "Change a running ensemble")              \
+  ROW(transfer_leader, "Change a running ensemble")     \
+  ROW(raise_feature_level, "Change a running ensemble") \
+  ROW(limit, "Change a running ensemble")               \
+  ROW(backup, "Back up and recover")                    \
+  ROW(restore, "Back up and recover")                   \
+  ROW(undelete, "Back up and recover")                  \
+  ROW(recover, "Back up and recover")                   \
+  ROW(migrate, "Migrate, import and export")            \
+  ROW(import, "Migrate, import and export")             \
+  ROW(export, "Migrate, import and export")             \
+  ROW(log, "Inspect stopped nodes and backups")         \
+  ROW(tree, "Inspect stopped nodes and backups")        \
+  ROW(diff, "Inspect stopped nodes and backups")        \
+  ROW(check, "Inspect stopped nodes and backups")       \
   ROW(simulate, "Test Troupe")
 
 namespace troupe::tools {

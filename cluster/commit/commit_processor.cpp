@@ -232,6 +232,8 @@ void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects
   if (impl_->service.leads()) impl_->preparer.raise_level(now_ms, fx.proposals);
 }
 
+void commit_processor::on_level_offer(level_offer offer) { impl_->preparer.offered_level = std::move(offer); }
+
 void commit_processor::found_ensemble(const zab::ensemble_identity& identity, effects& fx) {
   impl_->clock.set_wall_ms(identity.created_ms);
   if (impl_->service.leads()) impl_->preparer.found_ensemble(identity, fx.proposals);

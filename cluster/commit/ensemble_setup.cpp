@@ -35,11 +35,8 @@ void ensemble_setup::on_members(const zab::membership& now, std::uint64_t random
   releases_.set_members(ids);
 }
 
-level_t ensemble_setup::allowed_level(zxid_t applied) const {
-  const bool bootstraps = settings_.marked_new && applied == 0;
-  // Every peer knows the base level, so neither an absent member nor max-feature-level holds the ensemble below it.
-  return std::max(base_level, bootstraps ? releases_.allowed_by_present() : releases_.allowed());
-}
+/// Every peer knows the base level, so max-feature-level does not hold the ensemble below it.
+level_t ensemble_setup::allowed_level() const { return std::max(base_level, releases_.allowed_by_present()); }
 
 ensemble_setup::level_change ensemble_setup::on_level(level_t level) {
   if (level == level_) return level_change::none;
@@ -54,7 +51,7 @@ std::optional<std::string> ensemble_setup::on_refused_request(level_t wanted, le
   const auto why = releases_.obstacle(wanted);
   return "a request was refused (UNIMPLEMENTED): it needs feature level " + std::to_string(wanted) +
          ", and the ensemble is at " + std::to_string(current) + ": " +
-         (why.empty() ? "it is about to be raised" : why);
+         (why.empty() ? "run `troupe raise-feature-level`" : why);
 }
 
 void ensemble_setup::inherit(zab::history_identity parent, std::uint8_t wanted_voters) {

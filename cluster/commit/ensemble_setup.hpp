@@ -40,8 +40,8 @@ class ensemble_setup {
   bool is_current(std::int64_t members_version) const { return members_version == members_version_; }
 
   bool supports(level_t level) const { return level <= settings_.release.known; }
-  /// The level that a leader may propose when its tree is at `applied`.
-  level_t allowed_level(zxid_t applied) const;
+  /// The level at which a new ensemble begins.
+  level_t allowed_level() const;
   level_offer offer() const { return releases_.offer(); }
   /// The tree is at this level now.
   level_change on_level(level_t);

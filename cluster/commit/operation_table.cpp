@@ -119,6 +119,8 @@ operation_type about(zk::op op) {
       return {by::reconfigure, "RECO", {"reconfig"}, needs_space};
     case zk::op::hand_over:
       return {by::hand_over, "LEAD", {"lead"}};
+    case zk::op::raise_level:
+      return {by::raise_level, "LEVL", {"raiseFeatureLevel"}};
 
     case zk::op::ping:
       return {by::immediate, "PING"};
@@ -139,7 +141,6 @@ operation_type about(zk::op op) {
 
     case zk::op::notification:  // the number of a connection's last operation before its first one
       return {by::none, "SESS"};
-    case zk::op::raise_level:
     case zk::op::sasl:
     case zk::op::error:
       return {};

@@ -166,6 +166,8 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
       return reconfigure(request, now_ms, out);
     case service::hand_over:
       return hand_over(request, out);
+    case service::raise_level:
+      return raise_level_on_request(request, now_ms, out);
     case service::close_session:
       if (request.session == 0) return answer(request, err::marshalling_error, out);  // a local one ends at its node
       if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
@@ -173,7 +175,6 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
     case service::none:
       if (request.op == zk::op::check) return single(request, now_ms, out);  // as ClickHouse Keeper serves it
       return answer(request, err::unimplemented, out);
-    case service::raise_level:
     case service::immediate:
     case service::read:
     case service::actor_port:
@@ -299,15 +300,6 @@ void preparation::expire(session_id session, std::int64_t now_ms, std::vector<pr
   request_view request;
   request.session = session;
   close(request, now_ms, out);
-}
-
-void preparation::raise_level(std::int64_t now_ms, std::vector<prepared>& out) {
-  if (is_held_ || allowed_level <= pending_.level()) return;
-  txn_.clear();
-  pending_.begin();
-  pending_.raise_level(allowed_level);
-  txn_.changes.push_back({change_draft::kind::raise_level, zk::op::notification, {}, {}, {}, 0, allowed_level});
-  propose({}, now_ms, false, out);
 }
 
 void preparation::single(const request_view& request, std::int64_t now_ms, std::vector<prepared>& out) {

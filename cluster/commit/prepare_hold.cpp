@@ -42,7 +42,6 @@ void preparation::change_hold(const request_view& request, std::int64_t now_ms, 
   set_own_znode(members::config_path, members.data() != nullptr ? txn_.keep(std::string(members)) : members);
   is_held_ = holds;
   propose({}, now_ms, false, out);
-  raise_level(now_ms, out);  // The members may have allowed a higher level during the hold.
 }
 
 void preparation::write_hold(std::string data) {

@@ -72,4 +72,10 @@ std::string roll_call::obstacle(level_t wanted) const {
   return out;
 }
 
+level_offer roll_call::offer() const {
+  level_t highest = first_level;
+  for (const auto& one : members_) highest = std::max(highest, one.says.known);
+  return {allowed(), obstacle(highest)};
+}
+
 }  // namespace troupe::commit

@@ -75,10 +75,34 @@ finding held_level(const ensemble_view& view, const node_report& report) {
   finding found{"feature-level-held", severity::info, report.id,
                 "max-feature-level on " + node_text(report.id) + " holds the ensemble at feature level " +
                     std::to_string(report.max_level) + " of " + std::to_string(report.known_level)};
-  found.remedies.push_back({"When you no longer need a rollback, remove max-feature-level from " + node.config_file() +
+  found.remedies.push_back({"To allow a higher level, remove max-feature-level from " + node.config_file() +
                                 ", and restart the node." + node.edit_note(),
                             node.safe_restart()});
   return found;
+}
+
+/// The week begins with the last start of a member. So no rolling restart, such as the upgrade itself, can cause the warning.
+void diagnose_level(const ensemble_view& view, std::vector<finding>& out) {
+  constexpr std::int64_t warning_after_ms = std::int64_t{7} * 86'400'000;
+  const auto* leader = view.report_of(view.leader());
+  // The first leader of a new ensemble is about to raise the level by itself.
+  if (leader == nullptr || leader->ensemble_level < base_level) return;
+  auto allowed = leader->known_level;
+  auto uptime_ms = leader->uptime_ms;
+  for (const auto& member : view.members.members) {
+    const auto* report = view.report_of(member.id);
+    if (report == nullptr || !report->is_complete() || report->ensemble_level > leader->ensemble_level) return;
+    allowed = std::min({allowed, report->known_level, report->max_level != 0 ? report->max_level : allowed});
+    uptime_ms = std::min(uptime_ms, report->uptime_ms);
+  }
+  if (allowed <= leader->ensemble_level) return;
+  finding found{"feature-level-not-raised", uptime_ms < warning_after_ms ? severity::info : severity::warning, 0,
+                std::format("all members support feature level {}, but the ensemble is at level {}, so it lacks the "
+                            "newer features and protections",
+                            allowed, leader->ensemble_level)};
+  found.remedies.push_back({"When you no longer need a rollback to the former release, raise the level.",
+                            node_commands(view, command_node(view)).for_ensemble("raise-feature-level")});
+  out.push_back(std::move(found));
 }
 
 /// Two nodes that have a secret connect only if both have proved it. A member that sends no report may still lack the secret.
@@ -123,6 +147,7 @@ void diagnose_configuration(const ensemble_view& view, std::vector<finding>& out
   }
   diagnose_optional_secrets(view, out);
   diagnose_releases(view, out);
+  diagnose_level(view, out);
 }
 
 }  // namespace troupe::status

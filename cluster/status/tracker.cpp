@@ -19,8 +19,8 @@ endpoint reachable_address(endpoint address, const zab::member* member) {
 bool is_hidden(const finding& found, const ensemble_view& view) {
   if (!view.is_serving() && !view.is_mirroring()) return true;
   if (found.node != 0) return view.find(found.node) != nullptr && view.is_down(found.node);
-  const bool needs_all_nodes =
-      found.id == "mixed-releases" || (found.id.starts_with("backup-") && view.backups() == nullptr);
+  const bool needs_all_nodes = found.id == "mixed-releases" || found.id == "feature-level-not-raised" ||
+                               (found.id.starts_with("backup-") && view.backups() == nullptr);
   return needs_all_nodes && !std::ranges::all_of(view.nodes, &node_entry::connected);
 }
 

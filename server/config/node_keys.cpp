@@ -432,8 +432,8 @@ table<node_config> make_node_keys() {
       {"clickhouse-keeper", &c::clickhouse_keeper, boolean{}, false,
        "If true, the znodes below `/keeper` tell ClickHouse that it may use [Keeper's extensions](clickhouse.md)."},
       {"max-feature-level", &c::max_level, level_limit{}, 0,
-       "Highest feature level that the ensemble may reach during an [upgrade](upgrade.md#feature-levels). "
-       "It must be 0, or 8 or higher. With 0, the ensemble uses the highest level that all nodes support."},
+       "Highest feature level at which a new ensemble begins, or to which it [can be raised](upgrade.md#feature-levels). "
+       "It must be 0, or 8 or higher. With 0, there is no limit."},
 
       // ---- extensions
       {"plugins", &c::plugins, path_list{"a list of shared objects such as [\"libaudit.so\"]"}, unset{"[]"},

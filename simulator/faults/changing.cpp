@@ -1,4 +1,4 @@
-/// Changes of the ensemble itself, at random moments: others belong to it, or another node leads.
+/// Changes of the ensemble itself, at random moments: others belong to it, another node leads, or its feature level rises.
 
 #include "schema/jute.hpp"
 #include "simulator/faults/faults.hpp"
@@ -37,6 +37,19 @@ bool faults::hand_over() {
   std::string body;
   jute::writer(body).i32(nodes_.any_node(chance));
   return nodes_.ask_leader(zk::op::hand_over, std::move(body));
+}
+
+/// The operator does not check that all nodes are upgraded, so the leader has to.
+void faults::ask_for_level() {
+  const auto leaders_level = [this] {
+    const auto leader = nodes_.leader();
+    return leader != 0 ? nodes_.at(leader).processor->database().level() : first_level;
+  };
+  if (leaders_level() != base_level || !nodes_.ask_leader(zk::op::raise_level, {})) return;
+  constexpr std::int64_t answer_within_us = 200'000;
+  world_.after(answer_within_us, [this, leaders_level] {
+    world_.count(leaders_level() == known_level ? "feature level raised" : "feature level not raised");
+  });
 }
 
 }  // namespace troupe::sim

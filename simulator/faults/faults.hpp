@@ -42,6 +42,7 @@ class faults {
   // ---- changing.cpp
   bool change_members();
   bool hand_over();
+  void ask_for_level();
   bool fired(const char* what);  ///< counts it; always true
   bool partition(node_id, node_id);
   bool one_way(node_id);
@@ -102,6 +103,7 @@ class faults {
   fault fail_truncation_{world_, &options::fail_truncation};
   fault change_members_{world_, &options::change_members};
   fault hand_over_{world_, &options::hand_over};
+  fault upgrade_{world_, &options::upgrade};
 };
 
 }  // namespace troupe::sim

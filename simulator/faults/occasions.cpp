@@ -11,6 +11,7 @@ void faults::occasions() {
   if (move_client_.happens() && move_client()) fired("client moved");
   if (change_members_.happens() && change_members()) fired("members changed");
   if (hand_over_.happens() && hand_over()) fired("lead handed over");
+  if (upgrade_.in_use() && upgrade_.chance.one_in(300)) ask_for_level();
   wipe_behind();
   older_copy();
   maroon();

@@ -146,6 +146,8 @@ class Withdrawal(unittest.TestCase):
         ensemble.kill(1)
         ensemble.configure(1, {"max-feature-level": None})
         ensemble.restart(1)
+        ensemble.wait_for_all()
+        ensemble.tool("raise-feature-level", "--dir=" + ensemble.directory)
         self.wait_until_stored("first second")
 
 

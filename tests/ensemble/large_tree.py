@@ -49,7 +49,7 @@ class LargeTree(unittest.TestCase):
         self.place = f"--zoo-cfg={self.nodes.path(VOTER, 'zoo.cfg')}"
         self.disk = disk.Control(self.nodes.path(VOTER, "faults"))
         self.addCleanup(self.disk.close)
-        self.nodes.up()  # The feature level rises only when all members are present.
+        self.nodes.up()
         self.nodes.wipe(OBSERVER)
         self.connect()
         self.value = os.urandom(value_bytes)

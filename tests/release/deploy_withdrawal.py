@@ -77,6 +77,7 @@ class Withdrawal(MachinesTest):
         self.assertRegex(self.deploy("--skip=zoo3"), "below feature level 10, so these machines still admit .* zoo3")
         self.here("sed -i /^max-feature-level/d prod/common.conf")
         self.deploy()
+        self.machines.wait_for_output(1, "troupe raise-feature-level", "from 9 to 10|level 10 already")
 
     def revoke_a_certificate_of_another_copy(self):
         self.here("cp -a prod copy && troupe certs --dir=copy admin")

@@ -82,6 +82,8 @@ event_names fault_events() {
           "identity proved",
           "session overdue",
           "start of this release",
+          "feature level raised",
+          "feature level not raised",
           "subscription judged",
           "persistent watch left again",
           "watch removed",

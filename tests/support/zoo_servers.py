@@ -29,7 +29,7 @@ JARS = [f"/usr/share/java/{name}.jar"
 # The cheapest start that a JVM allows.
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx128m",
         "-Djava.net.preferIPv4Stack=true"]
-BASE_LEVEL = 8  # of schema/levels.hpp. An ensemble rises above it only while all members are connected.
+BASE_LEVEL = 8  # of schema/levels.hpp. A leader reaches at least this level before its first request.
 SUPERUSER = "super:secret"
 SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode()
 COMMON_LINES = ("tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\n4lw.commands.whitelist=*\n"

@@ -64,6 +64,7 @@ class EnsembleOptions(harness.CommandTest):
             expect("", "limit list")
             expect("127.0.0.1", "member list")
             expect("node 1", "transfer-leader", "--node=1")
+            expect("already", "raise-feature-level")
             expect(path, "cli", "create", path)
             expect("bytes", "backup now")
             expect("restorable", "backup list")

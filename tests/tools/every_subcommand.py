@@ -221,6 +221,11 @@ class EverySubcommand(secured.SecuredTest):
             self.troupe("member remove", 4, *way)
             self.assertNotIn(4, self.roles())
 
+    @runs("raise-feature-level")
+    def test_a_new_ensemble_has_the_newest_feature_level(self):
+        for way in self.each_way():
+            self.troupe("raise-feature-level", *way, prints="already")
+
     @runs("member sync", "member promote", "member check")
     def test_the_ensemble_shrinks_to_one_node_and_grows_again(self):
         """The pods of the chart run the first two commands, with a separate key at a port that needs a certificate."""

@@ -75,7 +75,7 @@ class MigrateIn(harness.CommandTest):
         machines.up(2)
         self.assertEqual(self.children(1), {"a", "b"})
         self.finding(1, "migration-incomplete", "node 3")
-        self.assertEqual(machines.metrics(2).wait_for("ensemble_level", at_least=2), 8)
+        self.assertEqual(machines.metrics(2).wait_for("ensemble_level", at_least=2), machines.metrics(2).wait_for("known_level", at_least=1))
 
         self.assertIn("migrated already", self.migrate(1))
         machines.kill()

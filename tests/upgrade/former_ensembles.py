@@ -11,6 +11,7 @@ from kazoo.client import KazooClient
 from make_data import HERE, harness
 from make_ensemble import SETTINGS, EnsembleAtStoredPorts
 from ports import enter_own_network
+from zoo_servers import BASE_LEVEL
 
 
 class FormerEnsembles(unittest.TestCase):
@@ -39,7 +40,11 @@ class FormerEnsembles(unittest.TestCase):
         self.start_on(archive, about)
         for node in ensemble.nodes:
             expect_tree(self, self.client(node), about)
-            ensemble.wait_for_metric(node, "ensemble_level", equal=ensemble.fresh_metrics(node)["known_level"])
+        newest, stored = ensemble.fresh_metrics(1)["known_level"], int(archive.name.split(".")[0].removeprefix("level-"))
+        ensemble.wait_for_metric(1, "ensemble_level", equal=stored if stored >= BASE_LEVEL else newest)
+        ensemble.tool("raise-feature-level", "--dir=" + ensemble.directory)
+        for node in ensemble.nodes:
+            ensemble.wait_for_metric(node, "ensemble_level", equal=newest)
             members = pathlib.Path(ensemble.data(node), "members")
             harness.wait_until(lambda file=members: file.exists() and "# ensemble=" in file.read_text(), "the node has an ensemble id")
         # The files now have old and new formats side by side, and must open again.

@@ -30,8 +30,6 @@ class Sessions(SessionTest):
         ensemble.wait_for_all()
 
     def test_an_upgrade_and_a_rollback_keep_all_sessions(self):
-        level = self.ensemble.metrics(1).wait_until(lambda now: "known_level" in now, "the node reports its level")["known_level"]
-        self.ensemble.configure(1, {"max-feature-level": int(level)})
         sessions = [self.connect(1, "app")]
         for release in harness.EXECUTABLE, FORMER:
             for node in self.ensemble.nodes:

@@ -77,6 +77,10 @@ class RollingUpgrade(harness.EnsembleTest):
         self.ensemble.wait_for_all()
         self.watcher.move(self.ensemble.address(node))
 
+    def raise_level(self, node):
+        harness.EXECUTABLE = TODAY
+        return harness.run("raise-feature-level", "--config-file=" + self.ensemble.path(node, "node.conf"))
+
     def check_instance_is_bound(self, node):
         """Only an instance that was bound can be retired."""
         e = self.ensemble
@@ -101,8 +105,16 @@ class RollingUpgrade(harness.EnsembleTest):
             self.install(1, FORMER)  # the way back, as long as the level was not raised
             work.wait_for_progress()
             self.install(1, TODAY)
-            self.assertEqual(self.ensemble.fresh_metrics(1)["ensemble_level"], former_level)
+            for node in self.ensemble.nodes:
+                code, _, errors = self.raise_level(node)
+                self.assertEqual(code, 1, errors)
+                self.assertRegex(errors, "runs an earlier release|node 3 runs a release that supports only")
             self.install(3, TODAY)
+            work.wait_for_progress()
+            self.install(3, FORMER)  # the same after a complete upgrade
+            self.install(3, TODAY)
+            self.assertEqual(self.ensemble.fresh_metrics(1)["ensemble_level"], former_level)
+            harness.wait_until(lambda: self.raise_level(1)[0] == 0, "the level is raised")
             level = self.ensemble.wait_for_metric(1, "known_level", at_least=former_level)
             for node in self.ensemble.nodes:
                 self.ensemble.wait_for_metric(node, "ensemble_level", equal=level)
@@ -138,11 +150,9 @@ class RollingUpgrade(harness.EnsembleTest):
 
 @unittest.skipUnless(FORMER, "TROUPE_FORMER does not name the executable of the release before")
 class Rollback(harness.EnsembleTest):
-    """Follows docs/upgrade.md with the page's own commands. The ensemble is still held at the level of an older release."""
+    """Follows docs/upgrade.md with the page's own commands."""
 
     processes = True
-    held_level = 8
-    settings = {"max-feature-level": held_level}
 
     @classmethod
     def setUpClass(cls):
@@ -195,14 +205,13 @@ class Rollback(harness.EnsembleTest):
         client = self.client(timeout=40)
         session = client.client_id[0]
         with Workload(e, self.client(), self.place(client)) as self.work:
+            before = self.levels()
             self.upgrade()
             self.roll_back()
             self.upgrade()
-            self.assertEqual(self.levels(), {self.held_level})
-            for node in self.leader_last():
-                self.stop(node)
-                e.configure(node, {"max-feature-level": None})
-                self.start(node, TODAY)
+            self.assertEqual(self.levels(), before)
+            page = self.section("Feature levels", 1)
+            page.run(page.quoted("troupe raise-feature-level") + " --dir=" + e.directory, TODAY)
             for node in e.nodes:
                 e.wait_for_metric(node, "ensemble_level", equal=e.fresh_metrics(node)["known_level"])
         self.work.check_writers()

@@ -46,6 +46,8 @@ class MixedReleases(findings.FindingTest):
             self.run_remedy(self.wait_for_finding("mixed-releases"))
         self.wait_until_healthy()
         self.wait_until_gone("mixed-releases")
+        self.run_remedy(self.wait_for_finding("feature-level-not-raised"))
+        self.wait_until_gone("feature-level-not-raised")
         self.assertNotIn("malformed", e.server_log().flushed())
 
 

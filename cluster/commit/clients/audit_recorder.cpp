@@ -79,7 +79,8 @@ void audit_recorder::add_write(const connection& client, const waiting& request,
       if (!is_check(part.op)) add(audit_entry_of(part, resulting_path(part, applied)));
     return;
   }
-  if (request.op == zk::op::reconfig || request.op == zk::op::hand_over) return add_without_path();
+  if (request.op == zk::op::reconfig || request.op == zk::op::hand_over || request.op == zk::op::raise_level)
+    return add_without_path();
   if (about(request.op).by != service::change || is_check(request.op)) return;
   operation single;
   jute::reader body(request.request);

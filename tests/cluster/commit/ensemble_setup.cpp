@@ -16,24 +16,14 @@ zab::membership only_node(node_id id) {
   return out;
 }
 
-TEST_CASE("the level rises to the base level at once, and further only as far as all members allow") {
+TEST_CASE("a new ensemble begins at the level that the connected members allow, and at least at the base level") {
   ensemble_setup setup(first_of_three());
   setup.on_peer(2, true, {9});
-  CHECK(setup.allowed_level(0) == base_level);
+  CHECK(setup.allowed_level() == 9);
   setup.on_peer(3, true, {9, 8});  // max-feature-level = 8
-  CHECK(setup.allowed_level(0) == base_level);
-  setup.on_peer(3, true, {9});
-  CHECK(setup.allowed_level(0) == 9);
-  setup.on_peer(3, false, {});
-  CHECK(setup.allowed_level(0) == base_level);
-}
-
-TEST_CASE("a new ensemble does not wait for absent members, until it has applied a transaction") {
-  auto settings = first_of_three();
-  settings.marked_new = true;
-  const ensemble_setup setup(settings);
-  CHECK(setup.allowed_level(0) == 9);
-  CHECK(setup.allowed_level(1) == base_level);
+  CHECK(setup.allowed_level() == base_level);
+  setup.on_peer(3, true, {7});
+  CHECK(setup.allowed_level() == base_level);
 }
 
 TEST_CASE("each level of the tree is announced once, and an unsupported one stops the node") {
@@ -52,7 +42,7 @@ TEST_CASE("a request that needs a higher level names the members in the way, onc
   CHECK(setup.on_refused_request(4, 1, 0).value_or("").ends_with("the ensemble is at 1: node 3 is not connected"));
   CHECK_FALSE(setup.on_refused_request(4, 1, 9'999));
   setup.on_peer(3, true, {9});
-  CHECK(setup.on_refused_request(4, 1, 10'000).value_or("").ends_with("it is about to be raised"));
+  CHECK(setup.on_refused_request(4, 1, 10'000).value_or("").ends_with("run `troupe raise-feature-level`"));
 }
 
 TEST_CASE("only an ensemble with a peer port and without an id needs an identity") {

@@ -174,7 +174,18 @@ class ensemble {
     if (r == commit::role::looking && n == leader) in_flight_.clear(), counter_ = counter_of(db().zxid());
     route(n, fx);
   }
-  /// Every member allows this level.
+  /// `troupe raise-feature-level`, while every member allows this level.
+  void raise_level(level_t level) {
+    troupe::commit::forwarded_request order;
+    order.op = op::raise_level;
+    order.creds = std::make_shared<const tree::credentials>(tree::credentials{{"super", ""}});
+    commit::effects fx;
+    at(leader).on_level_offer({level});
+    at(leader).on_forwarded(leader, {order}, now_ms, fx);
+    std::erase_if(fx.proposals, [](const auto& one) { return one.txn.empty(); });  // No client awaits the answer.
+    route(leader, fx);
+  }
+  /// The members allow a new ensemble to begin at this level.
   void allow_level(level_t level) {
     commit::effects fx;
     at(leader).on_allowed_level(level, now_ms, fx);

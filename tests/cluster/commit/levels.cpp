@@ -30,6 +30,31 @@ TEST_CASE("a level that is proposed but not committed is not proposed again") {
   CHECK(e.in_flight() == 1);
 }
 
+TEST_CASE("from the base level on, the level rises only when an operator asks") {
+  ensemble e(3);
+  e.allow_level(base_level);
+  e.allow_level(known_level);
+  e.commit();
+  e.role(1, commit::role::looking);
+  e.role(1, commit::role::leading, 2);
+  e.at(1).on_level_offer({known_level});
+  CHECK(client(e, 2).connect().call(op::raise_level).error() == err::no_auth);
+  CHECK(e.db().level() == base_level);
+  e.raise_level(known_level);
+  e.commit();
+  CHECK(e.db(3).level() == known_level);
+}
+
+TEST_CASE("an offer names the members that keep the ensemble below the highest level that one of them knows") {
+  roll_call r(1, {2}, {1, 2});
+  CHECK(r.offer().obstacle == "node 2 is not connected");
+  r.came(2, {3});
+  CHECK(r.offer().level == 2);
+  CHECK(r.offer().obstacle == "node 1 runs a release that supports only feature level 2");
+  r.came(2, {2});
+  CHECK(r.offer().obstacle.empty());
+}
+
 TEST_CASE("a node whose release does not know the ensemble's level stops with a sentence that says so") {
   commit::settings old;
   old.known = 1;

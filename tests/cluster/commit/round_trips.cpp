@@ -147,9 +147,9 @@ std::vector<request> pipelined_requests() {
 }  // namespace
 
 TEST_CASE("every operation and built-in request type is either checked here or known to wait") {
-  // docs/clients.md has the reasons for subscribe and ask. Nothing is sent behind settle. The others change the session, the members or the leader.
-  std::set<op> known{op::subscribe,     op::ask,      op::settle,   op::create_session,
-                     op::close_session, op::reconfig, op::hand_over};
+  // docs/clients.md has the reasons for subscribe and ask. Nothing is sent behind settle. The others change the session or the ensemble.
+  std::set<op> known{op::subscribe,     op::ask,      op::settle,    op::create_session,
+                     op::close_session, op::reconfig, op::hand_over, op::raise_level};
   std::string bodies;
   for (const auto& [what, rest] : pipelined_requests()) {
     known.insert(what);

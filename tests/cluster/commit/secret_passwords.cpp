@@ -111,7 +111,7 @@ TEST_CASE("a session has ZooKeeper's password on an open ensemble, and keeps it 
   client early(older.e);
   const auto second = older.open(early);
   CHECK(second.password == secret_ensemble::public_password(second.session));
-  older.e.allow_level(10);
+  older.e.raise_level(10);
   older.e.commit();
   CHECK(older.resume_at(2, second).password == second.password);
 }

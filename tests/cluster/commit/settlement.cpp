@@ -78,7 +78,7 @@ TEST_CASE("a node lists nothing for a write that may be older than feature level
   settling_session s({}, 9);
   s.former.call(op::create2, create_body("/a"));
   CHECK(s.settle_at_node_3().error() != err::ok);
-  s.e.allow_level(known_level);
+  s.e.raise_level(known_level);
   s.e.commit();
   CHECK(s.settle_at_node_3().error() != err::ok);
   s.since = s.e.db().zxid();

@@ -84,14 +84,14 @@ TEST_CASE_FIXTURE(held_ensemble, "during a hold no session begins or expires, al
   CHECK(e.db().zxid() == held.changed);
 }
 
-TEST_CASE("the feature level does not rise during a hold, but right after the cancel") {
+TEST_CASE("the feature level does not rise during a hold, and not by its cancel") {
   held_ensemble at_base(base_level);
   const auto held = at_base.hold();
-  at_base.e.allow_level(known_level);
+  at_base.e.raise_level(known_level);
   at_base.e.commit();
   CHECK(at_base.e.db().zxid() == held.changed);
   at_base.end(order_kind::cancel, held.changed);
-  CHECK(at_base.e.db().level() == known_level);
+  CHECK(at_base.e.db().level() == base_level);
 }
 
 TEST_CASE_FIXTURE(held_ensemble, "a client that closes its session during a hold does not wait") {

@@ -923,6 +923,24 @@ TEST_CASE("an outdated file, a stranger and a held feature level are reported") 
   CHECK(s.first().remedies.at(0).text.find("{id = 3, address = \"zoo3:2681\"}]") != std::string::npos);
 }
 
+TEST_CASE("a level that all members could leave is advice, and a warning after a week without a restart") {
+  scene s;
+  for (node_id id = 1; id <= 3; ++id) {
+    s.report(id).known_level = known_level;
+    s.report(id).ensemble_level = base_level;
+    s.report(id).uptime_ms = 7 * day_s * 1000;
+  }
+  CHECK(s.ids() == names{"feature-level-not-raised"});
+  CHECK(s.first().level == severity::warning);
+  CHECK(s.first().remedies.at(0).command == "troupe raise-feature-level --config-file=/etc/troupe/node.conf");
+  --s.report(2).uptime_ms;
+  CHECK(s.first().level == severity::info);
+  SUBCASE("not beside a limit") { s.report(2).max_level = base_level; }
+  SUBCASE("not beside the release before") { s.report(2).known_level = base_level; }
+  SUBCASE("not while a member is down") { s.stop(2); }
+  CHECK_FALSE(std::ranges::contains(s.ids(), "feature-level-not-raised"));
+}
+
 TEST_CASE("mixed releases name an old node that does not lead") {
   scene s;
   SUBCASE("by version") {

@@ -32,6 +32,7 @@
 #include "tools/commands/common/ensemble_nodes.hpp"
 #include "tools/commands/common/ensemble_options.hpp"
 #include "tools/commands/common/json_output.hpp"
+#include "tools/commands/ensemble/superuser_refusal.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
 
@@ -74,8 +75,7 @@ std::string why_refused(zk::err e) {
     return "reconfiguration is disabled: set reconfigEnabled=true in zoo.cfg, or reconfig = true in node.conf";
   switch (e) {
     case zk::err::no_auth:
-      return "only a superuser may do this: use --auth=super:PASSWORD, or --config-file=FILE of a node whose "
-             "peer-secret you can read, or --tls-certificate with the certificate of x509-super-user";
+      return only_for_superusers;
     case zk::err::reconfig_in_progress:
       return "another membership change is in progress: retry when it has finished";
     case zk::err::bad_version:

@@ -47,6 +47,7 @@ constexpr auto help_examples = std::to_array<help_example>({
     {"Check that this machine's node does not have the data of another ensemble",
      "troupe member check --config-file=/etc/troupe/node.conf --server=zoo1:2181"},
     {"Make node 2 the leader", "troupe transfer-leader --node=2 --config-file=/etc/troupe/node.conf"},
+    {"End an upgrade, and give up the rollback", "troupe raise-feature-level --config-file=/etc/troupe/node.conf"},
     {"List the limits", "troupe limit list --config-file=/etc/troupe/node.conf"},
     {"Limit the user batch to 500 requests and 5 MiB per second",
      "troupe limit set digest:batch --requests=500 --bytes=5MiB --config-file=/etc/troupe/node.conf"},
