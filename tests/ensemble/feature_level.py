@@ -58,7 +58,7 @@ class FeatureLevel(harness.CommandTest):
         ensemble = self.start(1)
         repository = os.path.join(self.dir, "backups")
         harness.new_repository(repository)
-        ensemble.tool("backup", "now", "--config-file=" + ensemble.path(1, "node.conf"), "--repository=" + repository)
+        ensemble.tool("backup", "now", "--config-file=" + ensemble.path(1, "node.conf"), f'--set=backup={{to = "{repository}"}}')
         ensemble.kill(1)
         shutil.rmtree(ensemble.data(1))
         ensemble.tool("restore", "--repository=" + repository, "--into=" + ensemble.data(1))

@@ -96,7 +96,7 @@ class DebService(ServicePackage, MachinesTest, UnderWrites):
         self.install()
         self.sh(1, "troupe certs --dir=/root/certs --server-auth zoo1 && install -d -o troupe /srv/troupe.service-troupe")
         self.machines.write(1, DROP_IN, "[Service]\nLoadCredential=node.pem:/root/certs/zoo1.pem\nWorkingDirectory=/srv/%n-%N\n")
-        self.add_key('secure-client-port = 2281\ntls-certificate = "/run/credentials/troupe.service/node.pem"\ntls-client-certificates = "none"')
+        self.add_key('client-port = 0\nsecure-client-port = 2281\ntls-certificate = "/run/credentials/troupe.service/node.pem"\ntls-client-certificates = "none"')
         self.assertIn("would start", self.sh(1, "systemctl daemon-reload && troupe node --check"))
         self.assertIn("would start", self.sh(1, "systemctl start troupe && troupe node --check"))
         self.sh(1, "systemctl stop troupe && echo broken > /root/certs/zoo1.pem")
