@@ -198,6 +198,7 @@ class ServiceSettings(DeploymentTest):
     def test_the_check_of_an_unpacked_release(self):
         self.boot("zoo1").install_troupe()
         self.sh(1, "dpkg-deb -x /share/troupe.deb 'un packed' && systemctl start troupe")
+        self.machines.create_repository("/usr/local/backups")
         self.sh(1, "rm -r /usr/lib/troupe")  # The check must use the libraries of the unpacked release.
 
         def check(options="", succeeds=True):
@@ -206,7 +207,6 @@ class ServiceSettings(DeploymentTest):
         self.assertEqual(check(), "/etc/troupe/node.conf: the node would start\n")
         self.assertIn("systemd hides /home", check("--set=data-dir=/home/troupe", succeeds=False))
         self.assertIn("""/home/50%n $HOME ('audit')""", check("--set='audit=/home/50%n $HOME'", succeeds=False))
-        self.machines.create_repository("/usr/local/backups")
         backups = """--set='backup={to="/usr/local/backups"}'"""
         self.assertIn("ReadWritePaths", check(backups, succeeds=False))
         # The check must not run the service's other commands, and must not start or stop other units.
