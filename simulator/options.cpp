@@ -166,6 +166,9 @@ options random_options(std::uint64_t seed, std::string_view selection) {
   if (o.voters < 3) o.rot = o.wipe = o.lost_commit = 0;  // what one disk loses, the others must have
   if (o.scenario.first == opening::procedures) add_operator(o, of("operator"));
   if (o.scenario.first == opening::commands) add_recovery(o, of("recovery"));
+  // A writer follows one ensemble, and leaves a znode that the last phases do not expect.
+  if (o.scenario.first == opening::faults && o.scenario.last == ending::none)
+    o.writers = of("writers").between<int>(0, 2);
   if (o.scenario.last == ending::way_back) o.super_user = true;  // `migrate back` logs in as the superuser.
   return o;
 }

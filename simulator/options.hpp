@@ -52,10 +52,12 @@ struct options {
   std::uint64_t requests_per_second = 0;  ///< a limit on all clients of a node together; 0: none
   std::size_t max_outstanding = 4096, max_outstanding_total = 20'000;  ///< of a connection, of a node: more is not read
 
-  // ---- subscriptions
+  // ---- the library's clients
   int subscribers = 0;                 ///< actor clients, beside the others
-  std::size_t subscription_bytes = 0;  ///< that a node keeps and sends at a time for them; 0: as it ships
+  int writers = 0;                     ///< actor clients that write, likewise
+  std::size_t subscription_bytes = 0;  ///< that a node keeps and sends at a time for subscribers; 0: as it ships
 
+  int writers = 0;       ///< clients of the library that write, beside the others
   int watchers = 0;      ///< ZooKeeper clients with persistent watches, beside the others
   bool backups = false;  ///< are taken, and restored at the end
 

@@ -15,6 +15,7 @@
 #include "simulator/checks/way_back_check.hpp"
 #include "simulator/clients/subscriber.hpp"
 #include "simulator/clients/watcher.hpp"
+#include "simulator/clients/writer.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/faults/faults.hpp"
 #include "simulator/operator/ensemble_operator.hpp"
@@ -40,6 +41,9 @@ class run_of_one_seed {
     for (int i = 1; i <= o.watchers; ++i)
       watchers_.push_back(std::make_unique<watcher>(world_, nodes_, seen_,
                                                     static_cast<history::client_id>(o.clients + o.subscribers + i)));
+    for (int i = 1; i <= o.writers; ++i)
+      writers_.push_back(std::make_unique<writer>(
+          world_, nodes_, seen_, static_cast<history::client_id>(o.clients + o.subscribers + o.watchers + i)));
   }
 
   outcome play(bool keep_history) {
@@ -93,12 +97,12 @@ class run_of_one_seed {
     if (o.operate) operator_.emplace(world_, nodes_, faults, [this] { begin_new_history(); });
     std::optional<recovery_operator> commands;
     if (o.recovery != 0 && backups_)
-      commands.emplace(
-          world_, nodes_, *backups_, [this] { step(); }, [this] { begin_new_history(); });
+      commands.emplace(world_, nodes_, *backups_, [this] { step(); }, [this] { begin_new_history(); });
     for (auto id : nodes_.ids()) nodes_.start(id);
     for (auto& c : clients_) c->start();
     for (auto& s : subscribers_) s->start();
     for (auto& w : watchers_) w->start();
+    for (auto& w : writers_) w->start(true);
     faults.start();
     if (backups_) backups_->start();
     for (auto end = world_.now_ms() + o.faults_ms; world_.now_ms() < end;) {
@@ -112,6 +116,7 @@ class run_of_one_seed {
     for (auto& c : clients_) c->stop_working();
     for (auto& s : subscribers_) s->stop_working();
     for (auto& w : watchers_) w->stop_working();
+    for (auto& w : writers_) w->stop_working();
     until([&](std::string* why) { return nodes_.led(why); }, nodes_.leads_within_ms(), "leads_in_time");
     // A while of work without faults, so that sessions find their way back.
     until(
@@ -196,7 +201,8 @@ class run_of_one_seed {
   bool settled(std::string* why) const {
     return (!operator_ || operator_->finished(why)) && nodes_.converged(why) &&
            std::all_of(subscribers_.begin(), subscribers_.end(), [&](auto& s) { return s->knows_everything(why); }) &&
-           std::all_of(watchers_.begin(), watchers_.end(), [&](auto& w) { return w->knows_everything(why); });
+           std::all_of(watchers_.begin(), watchers_.end(), [&](auto& w) { return w->knows_everything(why); }) &&
+           std::ranges::all_of(writers_, [&](auto& w) { return w->has_finished(why); });
   }
 
   /// What was judged is over: the clients go without a word, and their sessions must end by themselves.
@@ -204,6 +210,7 @@ class run_of_one_seed {
     for (auto& c : clients_) c->leave();
     for (auto& s : subscribers_) s->leave();
     for (auto& w : watchers_) w->leave();
+    for (auto& w : writers_) w->leave();
     until([&](std::string* why) { return nodes_.without_sessions(why); }, nodes_.converges_within_ms(), "sessions_end");
   }
 
@@ -244,6 +251,7 @@ class run_of_one_seed {
     count_rare_transactions();
     judge_subscriptions();
     judge_watches();
+    for (const auto& one : writers_) one->judge();
     // The log of a recovered ensemble begins with what the clients of another history asked for. Nor is `undelete` recorded.
     judge_history(world_, seen_, !former_clients_.empty() || world_.times("session of a command") != 0);
   }
@@ -279,6 +287,7 @@ class run_of_one_seed {
   std::vector<std::unique_ptr<client>> former_clients_;  ///< of before a recovery: their timers still run
   std::vector<std::unique_ptr<subscriber>> subscribers_;
   std::vector<std::unique_ptr<watcher>> watchers_;
+  std::vector<std::unique_ptr<writer>> writers_;
   std::unique_ptr<backups> backups_;
   std::uint64_t steps_ = 0;
 };

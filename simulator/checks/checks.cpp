@@ -130,6 +130,9 @@ constexpr std::array list{
                "No careless command gives two histories a leader, or recovers beside a quorum that renews its lease."},
     check_info{"advice_never_harms", "While a quorum serves, no first remedy gives up the data of that quorum."},
     check_info{"protocol", "Every call is answered once, in order, with the body that belongs to it."},
+    check_info{"outcomes_true",
+               "No write of the library is applied twice, out of order, or after an error that means it was not "
+               "applied. None is sent behind one that has ended as unknown or as not applied."},
     check_info{"calm",
                "While nothing fails and no role changes, a client that re-attached elsewhere keeps its connection "
                "and its session (ZOOKEEPER-710)."},

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -124,6 +125,8 @@ struct txn {
   session_id session = 0;    ///< on whose behalf; 0 = the ensemble's own
   std::int64_t time_ms = 0;  ///< the leader's clock: what ctime and mtime become
   node_id origin = 0;        ///< the node whose client waits for the reply; 0 = nobody: an expiry
+  bool is_of_writer =
+      false;  ///< Its call is not recorded, because its client judges it (simulator/clients/writer.hpp).
   std::uint64_t request_id = 0;
   std::vector<change> changes;
 };
@@ -161,6 +164,8 @@ struct settings {
   bool enforces_quotas = false;
   bool linearizable_reads = false;  ///< on all connections
   std::string super_digest;         ///< the id of scheme digest that may do everything
+  /// The calls of these sessions are not recorded. Their clients judge their own writes (simulator/clients/writer.hpp).
+  std::set<session_id> library_sessions{};
 };
 
 struct history {

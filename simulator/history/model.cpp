@@ -249,6 +249,7 @@ std::string model::close(const change& c, const txn& t) {
 std::string model::apply(const txn& t, const change& c) {
   switch (c.what) {
     case change::kind::check:
+      if (c.op == zk::op::settle) return {};
       return find(c.path) ? "" : "checks " + c.path + ", which does not exist";
     case change::kind::create:
       return create(t, c);

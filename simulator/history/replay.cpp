@@ -221,6 +221,7 @@ class player {
     if (last.what == change::kind::raise_level || deletes_orphans(t)) return none;
     if (last.op == zk::op::reconfig) return none;                                             // an operator did it
     if (last.op == zk::op::delete_container && t.session == 0 && t.origin == 0) return none;  // its time had come
+    if (t.is_of_writer) return none;
     auto ack = acknowledged_.find(t.zxid);
     if (ack != acknowledged_.end()) {
       auto& c = x_.calls[ack->second];

@@ -99,6 +99,25 @@ void script::close_session(client& one) {
   one.leave();
 }
 
+writer& script::open_writer(node_id id) {
+  constexpr history::client_id first_number = 1'000;
+  expect_service(id);
+  auto& group = groups_[at(id).lineage];
+  const auto number = static_cast<history::client_id>(first_number + group.writers.size());
+  const auto timeout_ms = static_cast<std::int32_t>(world_.set.max_session_timeout_ms);
+  auto& one = group.writers.emplace_back(world_, nodes_, group.seen, number, timeout_ms);
+  one.dial_only(id);
+  one.start(false);
+  expect(fmt::format("node {} opens a session", id), [&] { return one.connected_to() == id; });
+  return one;
+}
+
+void script::expect_outcome(const writer& one, writer::number write, std::int32_t code) {
+  expect(fmt::format("write {} ends", write), [&] { return one.code_of(write).has_value(); });
+  if (const auto got = one.code_of(write).value_or(code); got != code)
+    throw std::runtime_error(fmt::format("write {} has ended with the code {} instead of {}", write, got, code));
+}
+
 script::znodes script::read_root(node_id id) {
   auto& reader = open_session(id);
   reader.ask(request_for(zk::op::sync, "/"));
@@ -118,6 +137,7 @@ void script::judge_histories() {
     if (at(id).up && nodes_.belongs(id) && !at(id).tree_released) nodes_.watch().compare_tree(at(id));
   for (auto& [lineage, group] : groups_) {
     complete_history(world_, nodes_.watch(lineage), group.seen);
+    for (auto& one : group.writers) one.judge();
     judge_history(world_, group.seen, inherited_.contains(lineage));
   }
 }

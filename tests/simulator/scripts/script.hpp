@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "simulator/checks/status_check.hpp"
+#include "simulator/clients/writer.hpp"
 #include "simulator/ensemble.hpp"
 #include "simulator/server_log.hpp"
 
@@ -118,6 +119,10 @@ class script {
   /// The client connects to that node, which must accept its session.
   void move(client&, node_id);
   void close_session(client&);
+  /// A client of the library. The first one writes to /writer1000.
+  writer& open_writer(node_id);
+  /// The write ends with this code.
+  void expect_outcome(const writer&, writer::number, std::int32_t code);
 
   // ---- expectations (expectations.cpp). Each one waits for as long as an ensemble may take to converge.
   /// Passes as soon as the condition holds once. To show that something never happens, use `expect_always`.
@@ -150,6 +155,7 @@ class script {
   struct client_group {
     history::history seen;
     std::deque<client> clients;
+    std::deque<writer> writers;
     znodes written;
   };
 
