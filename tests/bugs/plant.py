@@ -60,6 +60,8 @@ def generated_lists():
     for bug in sorted(bugs.glob("*.toml")):
         what = tomllib.loads(bug.read_text())
         names += "PLANTED_BUG(%s)\n" % bug.stem
+        if "script" in what and "seeds" not in what:
+            continue
         searches += '{planted_bug::%s, "%s", %d, %d, R"(%s)"},\n' % (bug.stem, what["scenario"], what["seed"], what["seeds"], bug)
     return {"tests/bugs/planted_bugs.inc": names, "tests/bugs/searches.inc": searches}
 
