@@ -45,7 +45,7 @@ class Buckets(S3Test):
     def test_minio_locks_the_backups_and_drops_old_leases(self):
         self.start_backups(s3_services.minio)
         self.assert_lease_outlasts_renewals()
-        self.assertIn(self.s3.request("GET", query="versions=")[1].count("<Key>troupe/lease.json"), (1, 2))
+        self.assertIn(self.s3.request("GET", query="versions=")[1].count("<Key>troupe/lease.json"), (2, 3))  # The first one stays.
         self.output_of("backup", "verify", self.place)
         self.node.wait_for_metric(1, "backup_healthy", equal=1)
         self.client.stop()

@@ -154,8 +154,8 @@ class Bucket(CloudTest):
         self.start_backups(', s3-lock-mode = "governance", s3-lock-for = 1h')
         code, _, err = harness.run("backup", "verify", f"--config-file={self.node.path(1, 'node.conf')}")
         self.assertEqual((code, "s3:GetObjectRetention" in err), (0, True), err)
-        harness.wait_until(lambda: len(self.aws.versions.get("troupe/lease.json", [])) >= 6, "the lease is renewed")
-        leases = [version.body for version in self.aws.versions["troupe/lease.json"]]
+        harness.wait_until(lambda: len(self.aws.versions.get("troupe/lease.json", [])) >= 7, "the lease is renewed")
+        leases = [version.body for version in self.aws.versions["troupe/lease.json"][1:]]  # The first is that of the claim.
         self.assertEqual((leases.count(None), leases[3]), (1, leases[1]))
 
     def test_throttling_by_kms_and_a_conflicting_operation_are_retried(self):
@@ -170,8 +170,8 @@ class Bucket(CloudTest):
 
     def test_old_leases_are_removed_and_a_missing_lifecycle_rule_is_reported(self):
         self.start_backups()
-        harness.wait_until(lambda: self.client.set("/a", b"") and self.aws.count("PUT", "lease.json") >= 3, "the lease is renewed twice")
-        self.assertLessEqual(len(self.aws.versions["troupe/lease.json"]), 2)
+        harness.wait_until(lambda: self.client.set("/a", b"") and self.aws.count("PUT", "lease.json") >= 4, "the lease is renewed thrice")
+        self.assertLessEqual(len(self.aws.versions["troupe/lease.json"][1:]), 2)
         self.assertIn("NoncurrentVersionExpiration", harness.run("backup", "verify", PLACE)[2])
         self.aws.lifecycle = aws_mock.xml("LifecycleConfiguration", aws_mock.xml("Rule", Status="Enabled", NoncurrentVersionExpiration=""))
         self.assertNotIn("versioned", harness.run("backup", "verify", PLACE)[2])
