@@ -41,9 +41,6 @@ void add_answer(ensemble_view& view, const node_answer& answer) {
     entry.report = *answer.status->view.report_of(answer.id);
     entry.report_age_ms = 0;
     entry.deployed = entry.report->deployed;
-  } else if (answer.summary && !entry.report) {
-    entry.report = answer.summary;
-    if (answer.summary->known_level != 0) entry.known_level = answer.summary->known_level;
   }
   if (!entry.deployed) entry.deployed = answer.deployed;
   if (answer.is_silent()) entry.disk = answer.disk;

@@ -9,14 +9,14 @@ struct node_answer {
   node_id id = 0;
   process_state process = process_state::unknown;
   std::optional<ensemble_status> status{};  ///< its own report, and those that its peers have sent to it
-  std::optional<node_report> summary{};     ///< from `srvr` and `mntr`, of a node that gives no status
-  std::string problem{};                    ///< why it gives neither
+  bool withholds_status = false;            ///< a node answers, but its `four-letter-words` lack diag
+  std::string problem{};                    ///< why it is silent
   endpoint client_address{};                ///< port 0: the view knows it better
   std::optional<deployment> deployed{};     ///< from its configuration on this machine
   bool is_zookeeper = false;                ///< ZooKeeper serves at the node's client port
   std::optional<full_disk> disk{};
 
-  bool is_silent() const { return !status && !summary; }
+  bool is_silent() const { return !status && !withholds_status; }
 };
 
 /// Many ensembles keep the default name, and earlier releases do not send the id.

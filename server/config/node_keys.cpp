@@ -345,7 +345,7 @@ table<node_config> make_node_keys() {
        admin::words_without_paths(),
        "Four-letter words that the node answers; \"*\" means all. The default omits dump, wchc and wchp, which show "
        "the paths of znodes to anybody. "
-       "`troupe up` needs srvr, and `troupe status` needs srvr, mntr, and diag or the HTTP port."},
+       "`troupe up` needs srvr, and `troupe status` on another machine needs diag."},
       {"max-ephemeral-bytes", &c::max_ephemeral_bytes, byte_size{kib, tib}, 16 * mib,
        "Maximum total size of one session's ephemeral znodes, counting the path, the ACL and 64 bytes for each. Up to "
        "16 MiB of them are deleted in the transaction that ends the session. A session with more "

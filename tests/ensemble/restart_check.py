@@ -246,9 +246,7 @@ class WithoutDiag(unittest.TestCase):
         question = "status", "--server=" + ensemble.connect, "--safe-to-stop=2", "--wait"
         code, out, err = harness.run(*question)
         self.assertEqual(code, 1, out + err)
-        self.assertIn("its restart check could not be run", out)
-        self.assertIn("--skip-restart-check", err)
-        self.assertEqual(harness.run(*question, "--skip-restart-check")[0], 0)
+        self.assertIn("lacks diag", err)
 
 
 class PlannedNode(unittest.TestCase):

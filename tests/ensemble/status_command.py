@@ -40,13 +40,12 @@ class Command(findings.FindingTest):
         self.assertEqual(code, 1)
         self.assertIn("no node answers", err)
 
-    def test_with_only_srvr_allowed_the_http_port_or_the_roles_remain(self):
+    def test_with_only_srvr_allowed_only_the_http_port_gives_the_status(self):
         e = self.start(four_letter_words='["srvr"]')
         config = "--config-file=" + e.path(1, "node.conf")
         self.wait_for(lambda: all(node["reports"] for node in self.status(config)["nodes"]), "the HTTP port has all reports")
-        wait_for_equal(lambda: self.roles("--server=" + e.connect), ["follower", "follower", "leader"])
-        code, _, err = harness.run("status", "--server=" + e.connect)
-        self.assertEqual(code, 0)
+        code, out, err = harness.run("status", "--server=" + e.connect)
+        self.assertEqual((code, out), (1, ""))
         self.assertIn("lacks diag", err)
 
     def test_without_diag_and_http_strict_sees_the_findings_on_the_machine_and_fails_elsewhere(self):
@@ -56,7 +55,7 @@ class Command(findings.FindingTest):
         wait_for_equal(lambda: harness.run("status", "--strict", config)[::2], (0, ""))
         code, _, err = harness.run("status", "--strict", "--server=" + e.connect)
         self.assertEqual(code, 1)
-        self.assertIn("the findings are unknown", err)
+        self.assertIn("the state of the ensemble is unknown", err)
 
         e.down()
         e.configure(1, {"backup": '{to = "%s/absent"}' % e.directory})

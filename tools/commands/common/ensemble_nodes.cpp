@@ -41,17 +41,6 @@ void require_wanted_tls(http_port& port, const ensemble_options& options) {
                  port.where.text();
 }
 
-/// With ZooKeeper's default of four-letter words and without an HTTP port, the node cannot report this itself.
-bool awaits_migrated_voters(const node_config& config) try {
-  const auto found = persistence::read_directory(config.data_dir);
-  const auto has_never_joined = [&](const member_config& one) {
-    return !one.observer && one.id != config.id && std::ranges::count(*found.reached, one.id, &zab::reach::node) == 0;
-  };
-  return *found.origin && (*found.origin)->is_migrated && std::ranges::any_of(config.members, has_never_joined);
-} catch (const std::exception&) {
-  return false;  // The data directory belongs to the service's user.
-}
-
 /// A node that has exited on a full or read-only disk cannot report that itself.
 std::optional<status::full_disk> full_disk_of_stopped_node(const node_config& config) try {
   if (persistence::is_used_by_node(config.data_dir)) return std::nullopt;
@@ -85,7 +74,6 @@ operations::named_node describe_node(const node_config& config, const word_port&
           .client_address = config.clients(),
           .http = http,
           .start_progress = persistence::read_start_progress(config.data_dir),
-          .is_migrating = awaits_migrated_voters(config),
           .disk = full_disk_of_stopped_node(config),
           .read_local_status = [data_dir = config.data_dir] { return local_status_of(data_dir); },
           .request_local_check = [lock = config.data_dir /

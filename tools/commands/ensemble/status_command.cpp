@@ -59,15 +59,7 @@ std::string unknown_status_json(const std::string& error) {
 int print_status(const status_options& options) try {
   const auto surveyed = survey_ensemble(options.ensemble);
   std::cout << status_output(surveyed, options) << std::flush;
-  const bool serves = status::quorum_serves(surveyed.now.view);
-  const bool knows_findings = surveyed.now.view.self != 0;
-  if (surveyed.only_probed || (serves && !knows_findings))
-    complain(
-        "no node has sent the ensemble's status, so this shows only roles and zxids: the nodes run an earlier "
-        "release, or `four-letter-words` lacks diag. To see the findings, run this command on a node's machine, as "
-        "root or as the node's user, with the node's configuration file and without --server");
-  if (options.strict && serves && !knows_findings) complain("--strict fails, because the findings are unknown");
-  const bool passes = serves && (!options.strict || (knows_findings && !surveyed.now.has_warnings()));
+  const bool passes = status::quorum_serves(surveyed.now.view) && !(options.strict && surveyed.now.has_warnings());
   return std::cout && passes ? 0 : 1;
 } catch (const usage_error&) {
   throw;
@@ -162,9 +154,7 @@ run_command add_status(CLI::App& app) {
   command->get_option("--dir")->description("the ensemble in this directory of `troupe init` or `troupe up`");
   auto* json = command->add_flag("--json", options->json, "prints one line of JSON");
   auto* watch = command->add_flag("--watch", options->watch, "prints the status again every 2 seconds");
-  auto* strict =
-      command->add_flag("--strict", options->strict, "exit code 1 also for a warning, or if the findings are unknown")
-          ->excludes(watch);
+  auto* strict = command->add_flag("--strict", options->strict, "exit code 1 also for a warning")->excludes(watch);
   command
       ->add_option("--safe-to-stop", options->node_to_stop,
                    "exit code 0 only if a quorum stays in sync without this node, and the node could\n"

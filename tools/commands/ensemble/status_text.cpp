@@ -24,7 +24,6 @@ constexpr const char* health_row_format = "{:<4} {:<11} {:>12} {:>8} {:>8} {:>9}
 constexpr const char* extension_row_format = "{:<18} {:<28} {}\n";
 
 std::string level_cell(const status::node_report& report) {
-  if (report.known_level == 0) return "-";
   const auto level = std::to_string(report.ensemble_level);
   return report.ensemble_level == report.known_level ? level : fmt::format("{} (knows {})", level, report.known_level);
 }
@@ -48,7 +47,7 @@ std::string role_row(const surveyed_ensemble& surveyed, const status::node_entry
   }
   const auto& report = *node.report;
   return fmt::format(role_row_format, name, address, pid, status::name_of(role), report.epoch, to_hex(report.zxid),
-                     report.known_level != 0 ? std::to_string(report.sessions) : "-", level_cell(report));
+                     report.sessions, level_cell(report));
 }
 
 std::string health_row(const status::ensemble_view& view, const status::node_entry& node) {
@@ -56,7 +55,7 @@ std::string health_row(const status::ensemble_view& view, const status::node_ent
   const auto* sync_cell = sync == status::sync_state::unknown ? "-" : status::name_of(sync);
   const auto lag = view.lag_of(node.id);
   const auto lag_cell = lag ? std::to_string(*lag) : "-";
-  if (!node.report || !node.report->is_complete())
+  if (!node.report)
     return fmt::format(health_row_format, node.id, sync_cell, "-", lag_cell, "-", "-", "-", "-", "-", "-");
   const auto& report = *node.report;
   const auto left_ms = report.certificate_expires_s * 1000 - view.now_ms;
@@ -143,7 +142,7 @@ std::string status_text(const surveyed_ensemble& surveyed, const std::string& af
   auto text =
       fmt::format(role_row_format, "node", "client address", "pid", "role", "epoch", "zxid", "sessions", "level");
   for (const auto& node : view.nodes) text += role_row(surveyed, node);
-  if (std::ranges::any_of(view.nodes, [](const auto& node) { return node.report && node.report->is_complete(); })) {
+  if (std::ranges::any_of(view.nodes, [](const auto& node) { return node.report.has_value(); })) {
     text += '\n';
     text += fmt::format(health_row_format, "id", "replication", "last logged", "lag", "clients", "fsync", "disk free",
                         "memory", "release", "certificate");

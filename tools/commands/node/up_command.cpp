@@ -296,9 +296,9 @@ class starter {
     for (const auto& n : nodes_) {
       const auto port = port_of(n.config);
       network_access access({port}, probe_timeout_ms);
-      if (const auto report = operations::probe(access, port.where, n.config.data_dir.string())) {
+      if (const auto role = operations::serving_role(access, port.where, n.config.data_dir.string())) {
         serving_.insert(n.config.id);
-        led_ = led_ || report->role == status::node_role::leader || report->role == status::node_role::standalone;
+        led_ = led_ || role == status::node_role::leader || role == status::node_role::standalone;
       }
       const auto child = children_.find(n.config.id);
       if (child == children_.end()) {

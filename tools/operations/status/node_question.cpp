@@ -22,26 +22,6 @@ optional_status decode_fetched(const std::optional<std::string>& text) {
   return std::nullopt;
 }
 
-/// ZooKeeper, whose metrics name no feature level, would count the unknown word as a malformed request.
-bool may_know_diag(const status::node_report& metrics) { return metrics.known_level != first_level; }
-
-void add_summary(node_access& access, const named_node& node, status::node_report report, status::node_answer& to) {
-  const auto identity = identify(access, node.port);
-  if (!identity && !node.pid) return;
-  if (!node.pid && identity->id != 0) to.id = identity->id;
-  const auto probed =
-      node.pid && node.deployed ? probe(access, node.port, node.deployed->data_dir) : probe(access, node.port);
-  // A node whose clients have returned to ZooKeeper has metrics, but no mode.
-  if (!probed && report.mirror != status::mirror_problem::returned) report = {.known_level = 0};
-  if (node.is_migrating && !report.is_on_way_back()) report.mirror = status::mirror_problem::awaits_machines;
-  report.id = to.id;
-  report.role = probed ? probed->role : status::node_role::looking;
-  report.zxid = probed ? probed->zxid : 0;
-  report.last_logged = report.zxid;
-  if (report.leads()) report.leader = to.id;
-  to.summary = std::move(report);
-}
-
 /// The command shows the node's certificate files to the client port, so broken files make that port seem silent. A node that hangs
 /// leaves its last status behind too, but that status is older than the timeout of the port.
 optional_status current_local_status(node_access& access, const named_node& node) {
@@ -56,7 +36,10 @@ status::node_answer ask_node(node_access& access, const named_node& node, bool w
   using enum status::process_state;
   status::node_answer answer{.id = node.id, .deployed = node.deployed, .disk = node.disk};
   const bool is_stopped = node.pid == 0U;
-  const bool port_answers = !is_stopped && node.port.port != 0 && access.ask(node.port, "ruok");
+  const auto srvr = !is_stopped && node.port.port != 0 ? access.ask(node.port, "srvr") : std::nullopt;
+  const bool port_answers = srvr.has_value();
+  // ZooKeeper would count the unknown word `diag` as a malformed request.
+  const bool is_zookeeper = srvr && is_of_zookeeper(*srvr);
   if (!port_answers && !node.start_progress.empty()) {
     answer.client_address = node.client_address;
     answer.process = starting;
@@ -72,13 +55,13 @@ status::node_answer ask_node(node_access& access, const named_node& node, bool w
   } else {
     answer.problem = "its client port " + node.port.text() + " does not answer";
   }
-  const auto metrics = port_answers ? report_from_metrics(access, node.port, node.id) : status::node_report{};
   // A request for restart checks takes the way that the status has come.
   const auto takes_request = [&] {
     return wants_restart_checks && answer.status && answer.status->view.report_of(answer.status->view.self)->restart;
   };
-  if (port_answers && may_know_diag(metrics)) {
-    answer.status = decode_fetched(access.ask(node.port, "diag"));
+  const auto diag = port_answers && !is_zookeeper ? access.ask(node.port, "diag") : std::nullopt;
+  if (diag) {
+    answer.status = decode_fetched(diag);
     if (takes_request()) access.ask(node.port, "rchk");
   }
   // Its `four-letter-words` may lack `diag`, or its only client port may need a certificate.
@@ -95,11 +78,11 @@ status::node_answer ask_node(node_access& access, const named_node& node, bool w
     answer.status.reset();
   if (answer.status) {
     answer.id = answer.status->view.self;
-  } else if (port_answers && is_zookeeper(access, node.port)) {
+  } else if (is_zookeeper) {
     answer.problem = "ZooKeeper serves at " + node.port.text();
     answer.is_zookeeper = true;
-  } else if (port_answers) {
-    add_summary(access, node, metrics, answer);
+  } else {
+    answer.withholds_status = diag && diag->contains("not in the whitelist");
   }
   return answer;
 }

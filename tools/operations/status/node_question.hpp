@@ -1,5 +1,5 @@
 #pragma once
-/// Asks one node for its status, in the best way that its release and its configuration allow.
+/// Asks one node for its status, by `diag`, by HTTP or from its process.
 
 #include "cluster/status/survey_merge.hpp"
 #include "tools/operations/status/status_survey.hpp"

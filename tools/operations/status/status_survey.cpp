@@ -9,7 +9,6 @@
 #include "cluster/status/rules.hpp"
 #include "cluster/status/wording.hpp"
 #include "tools/operations/status/node_question.hpp"
-#include "tools/operations/status/node_words.hpp"
 
 namespace troupe::operations {
 
@@ -39,7 +38,6 @@ std::string full_disk_text(const status::ensemble_view& view) {
 
 /// Silent client ports do not prove an outage: they may be guessed, closed to this machine, or need another certificate.
 void require_evidence(const status::ensemble_view& view, node_access& access) {
-  if (std::ranges::any_of(view.nodes, [](const auto& node) { return node.report.has_value(); })) return;
   std::vector<node_id> running;
   std::vector<endpoint> asked;
   std::string starting;
@@ -60,21 +58,9 @@ void require_evidence(const status::ensemble_view& view, node_access& access) {
                       (running.size() == 1 ? " seems" : " seem") + " to run, but " + no_answer_text(asked, access));
 }
 
-/// A follower has a leader. Without a node's status, the survey may only have missed that leader's client port.
-void require_leader_of_followers(const status::ensemble_view& view) {
-  if (view.self != 0 || view.is_serving()) return;
-  for (const auto& node : view.nodes) {
-    if (!node.report || node.report->role != status::node_role::follower) continue;
-    throw unknown_state(std::string("the state of the ensemble is unknown: ") +
-                        (node.report->is_on_way_back() ? "`troupe migrate back` holds its writes, and " : "") +
-                        "a node follows a leader whose client port was not found. Add diag to `four-letter-words`, or "
-                        "name all nodes in --server");
-  }
-}
-
 http_port http_port_of(const surveyed_ensemble& surveyed, const status::node_entry& node) {
   const auto name = "node " + std::to_string(node.id);
-  if (!node.report || !node.report->is_complete())
+  if (!node.report)
     return {.problem = name + " is down or has not reported its HTTP port; --node=HOST:PORT names that port"};
   http_port port{node.report->http_address, node.report->http_tls};
   if (port.where.port == 0) return {.problem = name + " has no HTTP port: set http-port in its configuration"};
@@ -104,28 +90,6 @@ zab::membership with_ports_like(const named_node& node, zab::membership members)
   return members;
 }
 
-/// The members that `conf` lists. If no node allows that word, the named nodes are numbered in their order.
-zab::membership members_behind(const std::vector<named_node>& nodes, node_access& access) {
-  zab::membership listed;
-  zab::membership by_position;
-  std::map<node_id, endpoint> answering;
-  std::vector<endpoint> addresses;
-  for (const auto& node : nodes) {
-    if (node.port.port == 0) continue;
-    addresses.push_back(node.port);
-    const auto identity = identify(access, node.port);
-    const auto id = identity && identity->id != 0 ? identity->id : static_cast<node_id>(addresses.size());
-    by_position.members.push_back({.id = id, .clients = node.port});
-    if (!identity) continue;
-    answering[id] = node.port;
-    if (!identity->members.empty()) listed.members = identity->members;
-  }
-  if (answering.empty()) throw unknown_state(no_answer_text(addresses, access));
-  for (auto& member : listed.members)
-    if (answering.contains(member.id)) member.clients = answering[member.id];
-  return listed.members.empty() ? by_position : listed;
-}
-
 class survey_run {
  public:
   survey_run(const named_ensemble& named, node_access& access) : named_(named), access_(access) {}
@@ -133,23 +97,36 @@ class survey_run {
   surveyed_ensemble run() {
     for (const auto& node : named_.nodes) ask_named(node);
     auto configured = configured_view();
+    if (configured.members.members.empty() && status::best_informed(answers_) == nullptr)
+      require_known_outage(configured);
     auto now = status::merge_answers(configured, answers_);
     while (const auto* entry = next_member(now.view)) {
       ask_member(now.view, *entry);
       now = status::merge_answers(configured, answers_);
     }
-    if (!knows_processes()) {
-      const auto zookeeper = std::ranges::find(answers_, true, &status::node_answer::is_zookeeper);
-      if (zookeeper != answers_.end() && std::ranges::all_of(answers_, &status::node_answer::is_silent))
-        throw unknown_state("no Troupe node answers: " + zookeeper->problem);
-      require_evidence(now.view, access_);
-      require_leader_of_followers(now.view);
-    }
+    if (now.view.self == 0) require_known_outage(now.view);
     return result_of(std::move(now));
   }
 
  private:
   bool knows_processes() const { return !named_.nodes.empty() && named_.nodes.front().pid; }
+
+  /// No node has given its status. That is a verdict only if the members are known, and none of them seems to run.
+  void require_known_outage(const status::ensemble_view& view) const {
+    if (std::ranges::any_of(answers_, &status::node_answer::withholds_status))
+      throw unknown_state(
+          "the state of the ensemble is unknown: a node answers, but its `four-letter-words` lacks diag. Add that "
+          "word, "
+          "or run this command on the machine of a running node, as root or as the node's user and without --server");
+    if (knows_processes()) return;
+    const auto zookeeper = std::ranges::find(answers_, true, &status::node_answer::is_zookeeper);
+    if (zookeeper != answers_.end()) throw unknown_state("no Troupe node answers: " + zookeeper->problem);
+    if (!view.members.members.empty()) return require_evidence(view, access_);
+    std::vector<endpoint> addresses;
+    for (const auto& node : named_.nodes)
+      if (node.port.port != 0) addresses.push_back(node.port);
+    throw unknown_state(no_answer_text(addresses, access_));
+  }
 
   void add(status::node_answer answer, const endpoint& port) {
     asked_.insert(answer.id);
@@ -161,16 +138,14 @@ class survey_run {
     // A machine that is off would cost a timeout, and its answer would not change the verdict.
     const auto* best = status::best_informed(answers_);
     if (node.port.port != 0 && !node.pid && best != nullptr && best->status->view.is_serving()) return;
-    auto answer = ask_node(access_, node, named_.wants_restart_checks);
-    if (answer.status || node.id != 0) add(std::move(answer), node.port);
+    add(ask_node(access_, node, named_.wants_restart_checks), node.port);
   }
 
   /// What the survey starts from if no node gives its status.
   status::ensemble_view configured_view() const {
     status::ensemble_view view{.name = named_.name, .now_ms = access_.now_ms(), .members = named_.members};
     if (knows_processes() || status::best_informed(answers_) != nullptr) return view;
-    view.members = view.members.members.empty() ? members_behind(named_.nodes, access_)
-                                                : with_ports_like(named_.nodes.at(0), view.members);
+    view.members = with_ports_like(named_.nodes.at(0), view.members);
     return view;
   }
 
@@ -230,10 +205,8 @@ class survey_run {
   surveyed_ensemble result_of(status::ensemble_status now) const {
     surveyed_ensemble result{.now = std::move(now), .answered_at = answered_at_};
     const auto& view = result.now.view;
-    for (const auto& node : view.nodes) {
-      if (node.report && node.report->is_complete()) result.pids[node.id] = node.report->deployed.pid;
-      if (node.report && view.self == 0 && !knows_processes()) result.only_probed = true;
-    }
+    for (const auto& node : view.nodes)
+      if (node.report) result.pids[node.id] = node.report->deployed.pid;
     for (const auto& node : named_.nodes)
       if (const auto pid = node.pid.value_or(0); pid != 0) result.pids[node.id] = pid;
     return result;

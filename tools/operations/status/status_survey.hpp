@@ -1,5 +1,5 @@
 #pragma once
-/// Finds out the state of an ensemble, also if its nodes are down or run earlier releases.
+/// Finds out the state of an ensemble, also if its nodes are down.
 
 #include <functional>
 #include <map>
@@ -19,7 +19,6 @@ struct named_node {
   std::optional<status::deployment> deployed{};  ///< used unless the node reports its own
   std::optional<std::uint32_t> pid{};            ///< known only in a directory of `troupe up`; 0: the node does not run
   std::string start_progress{};                  ///< empty unless it is on this machine and still reads its data
-  bool is_migrating = false;  ///< its data on this machine comes from `troupe migrate in`, and a voter has not joined
   std::optional<status::full_disk> disk{};
   /// Returns the same text as `diag`, without asking a port. Empty unless the node runs on this machine.
   std::function<std::optional<std::string>()> read_local_status{};
@@ -36,8 +35,7 @@ struct named_ensemble {
 struct surveyed_ensemble {
   status::ensemble_status now;
   std::map<node_id, std::uint32_t> pids{};  ///< of the processes that are known to run
-  bool only_probed = false;  ///< nodes answer, but none has sent the ensemble's status: only roles and zxids are known
-  endpoint answered_at{};    ///< the client port of the node that has sent the status
+  endpoint answered_at{};                   ///< the client port of the node that has sent the status
 };
 
 /// The ensemble may be serving or down.
@@ -46,7 +44,7 @@ struct unknown_state : std::runtime_error {
 };
 
 /// Asks the named nodes, then the members whose reports are still missing, and merges the answers. Throws unknown_state if no node
-/// answers, unless all members are known to be down. It also throws if no node gives its status, and a follower's leader is not found.
+/// answers, unless all members are known to be down. It also throws if nodes answer, but none gives its status.
 surveyed_ensemble survey(const named_ensemble&, node_access&);
 
 /// The HTTP port of each node, as seen from the machine that has run the survey.

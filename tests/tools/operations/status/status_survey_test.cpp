@@ -87,13 +87,12 @@ TEST_CASE_FIXTURE(three_machines, "the survey passes over a silent node and a no
   const auto found = of_servers({port(1), port(3), port(2)});
   CHECK(status::quorum_serves(found.now.view));
   CHECK(found.answered_at == port(2));
-  CHECK_FALSE(found.only_probed);
 }
 
-TEST_CASE_FIXTURE(three_machines, "a node that gives its status is not asked for `srvr`") {
+TEST_CASE_FIXTURE(three_machines, "a node that gives its status is not asked for its metrics") {
   serve(healthy(2));
   CHECK(of_servers({port(2)}).now.view.is_serving());
-  CHECK_FALSE(asked_words.contains("srvr"));
+  CHECK(asked_words == std::set<std::string>{"srvr", "diag"});
 }
 
 TEST_CASE_FIXTURE(three_machines, "on a node whose peer port is firewalled, the survey finds the serving majority") {
@@ -163,30 +162,20 @@ TEST_CASE_FIXTURE(three_machines, "a node that is down is not given the status o
   CHECK(of_files({configured(1)}).now.view.self == 3);
 }
 
-TEST_CASE_FIXTURE(three_machines,
-                  "a server whose metrics name no feature level is not sent a word that it does not know") {
-  answers[host(2)] = {
-      {"srvr", "Zxid: 0x2a\nMode: leader\n"}, {"mntr", "zk_global_sessions\t7\n"}, {"conf", "serverId=2\n"}};
-  const auto found = of_servers({port(1), port(2)});
-  CHECK_FALSE(asked_words.contains("diag"));
-  CHECK(found.only_probed);
-  CHECK(found.now.view.zxid_of(2) == 42);
-  CHECK(found.now.view.is_down(1));
-}
-
 TEST_CASE_FIXTURE(three_machines, "ZooKeeper at the client port of a member is not taken for the node") {
   answers[host(2)] = {{"srvr", "Zookeeper version: 3.8.0-abc\nMode: leader\n"}, {"conf", "serverId=2\n"}};
   CHECK_THROWS_WITH(of_files({configured(1)}), doctest::Contains("ZooKeeper serves at"));
+  CHECK_THROWS_WITH(of_servers({port(2)}), doctest::Contains("ZooKeeper serves at"));
+  CHECK_FALSE(asked_words.contains("diag"));
 }
 
-TEST_CASE_FIXTURE(three_machines, "without diag, neither a missed leader nor the way back is a lost quorum") {
-  const std::string metrics = "zk_global_sessions\t7\nzk_migration_hold\t";
-  answers[host(1)] = {{"srvr", "Mode: follower\n"}, {"mntr", metrics + "1\n"}, {"conf", "serverId=1\n"}};
-  CHECK_THROWS_AS(of_files({configured(1)}), unknown_state);
-  answers[host(2)] = {{"srvr", "Mode: leader\n"}, {"conf", "serverId=2\n"}};
-  CHECK(of_files({configured(1)}).now.findings.at(0).id == "migration-hold");
-  answers = {{host(1), {{"mntr", metrics + "2\n"}, {"conf", "serverId=1\n"}}}};
-  CHECK(of_files({configured(1)}).now.findings.at(0).id == "returned-to-zookeeper");
+TEST_CASE_FIXTURE(three_machines, "nodes that withhold their status get no verdict, and do not count as down") {
+  answers[host(2)] = {{"srvr", "Mode: leader\n"},
+                      {"diag", "diag is not executed because it is not in the whitelist.\n"}};
+  CHECK_THROWS_WITH(of_servers({port(1), port(2)}), doctest::Contains("lacks diag"));
+  CHECK_THROWS_WITH(of_files({configured(1)}), doctest::Contains("lacks diag"));
+  serve(healthy(1));
+  CHECK(status::quorum_serves(of_files({configured(1, 1), configured(2, 2), configured(3, 0)}).now.view));
 }
 
 TEST_CASE_FIXTURE(three_machines, "a node that does not allow diag is asked by HTTP") {
@@ -206,7 +195,6 @@ TEST_CASE_FIXTURE(three_machines, "in a directory, the state of a process overru
 
 TEST_CASE_FIXTURE(three_machines, "another node that has taken the port of a directory's node does not count") {
   serve(healthy(2));
-  answers[host(2)]["conf"] = "dataDir=/other\n";
   CHECK_FALSE(of_files({configured(2, 99)}).now.view.is_serving());
 }
 
