@@ -197,7 +197,7 @@ release() {
   [ ${#parts[@]} != 0 ] || parts=(archive client deb rpm image compose chart sbom publish embedded disks)
   local tests skipped=() needed=(openssl iproute2 debootstrap busybox-static git)
   tests="^release/($(IFS='|' && echo "${parts[*]}"))\$"
-  ! has_part deb || tests+='|^package/debian$|^release/(deb_service|init_machines|deploy_directory|deploy_machine|deploy_rounds|deploy_story|deploy_withdrawal|disaster_runbooks|from_debian|from_archive|from_one_server|live_migration)$'
+  ! has_part deb || tests+='|^package/debian$|^release/(deb_service|init_machines|deploy_directory|deploy_effect|deploy_machine|deploy_package|deploy_rounds|deploy_story|deploy_withdrawal|disaster_runbooks|from_debian|from_archive|from_one_server|live_migration)$'
   ! has_part image || tests+='|^release/(swarm|zookeeper_image)$'
   ! has_part embedded || tests+='|^package/'
   has_part deb || skipped=(-E '^package/debian$')

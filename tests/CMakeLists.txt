@@ -139,7 +139,7 @@ troupe_subfolders(folders server/*/*.cpp tools/*/*.cpp tools/operations/*/*.cpp)
 troupe_unit_tests(tools test_headers_actors FOLDERS ${folders} parsers LINK troupe_tools troupe_named troupe_sim_disk)
 set_property(TEST actors/admin server/config parsers APPEND PROPERTY ENVIRONMENT TROUPE_SOURCE=${CMAKE_SOURCE_DIR})  # they read files of the tree
 # A test cannot link the library of the commands, which has the executable's `main`.
-foreach(source common/hidden_passwords common/time_argument setup/settings_text)
+foreach(source common/hidden_passwords common/time_argument)
   target_sources(test_tools PRIVATE ${PROJECT_SOURCE_DIR}/tools/commands/${source}.cpp)
   set_source_files_properties(${PROJECT_SOURCE_DIR}/tools/commands/${source}.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endforeach()

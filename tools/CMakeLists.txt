@@ -8,7 +8,7 @@ troupe_add_folder(troupe_operations STATIC tools/operations HEADERS pure COLD)
 target_link_libraries(troupe_operations PUBLIC troupe_zkclient troupe_cluster)
 
 # The logic of the other commands is a library too, so that it is tested without the executable.
-troupe_add_folder(troupe_tools STATIC tools INCLUDE "^tools/(deployment|migration|shell)/" HEADERS node COLD)
+troupe_add_folder(troupe_tools STATIC tools INCLUDE "^tools/(common|deployment|migration|shell)/" HEADERS node COLD)
 target_link_libraries(troupe_tools PUBLIC troupe_server troupe_operations nlohmann_json::nlohmann_json PRIVATE PkgConfig::libedit)
 
 # main.cpp is compiled with the commands, so that the templates of CLI11 are compiled once.

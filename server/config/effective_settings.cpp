@@ -16,7 +16,11 @@ setting_map effective_settings(const node_config& config, const caf_settings& of
   for (const auto& row : keys::backup_keys())
     settings["backup." + row.name] = {row.print(config.backup), row.is_hidden || sensitive.contains(row.name)};
   for (const auto& [key, value] : of_caf) settings[key] = {value, key.ends_with("passphrase")};
-  const auto member_text = [](const member_config& one) { return std::to_string(one.id) + "=" + one.address.text(); };
+  const auto member_text = [](const member_config& one) {
+    return std::to_string(one.id) + "=" + one.address.text() + (one.observer ? " observer" : "") +
+           (one.weight != 1 ? " weight=" + std::to_string(one.weight) : "") +
+           (one.group != 0 ? " group=" + std::to_string(one.group) : "");
+  };
   settings["members"].value = joined(config.members, ",", member_text);
   return settings;
 }

@@ -7,13 +7,13 @@
 #include "base/plain_text.hpp"
 #include "server/config/zookeeper_folders.hpp"
 #include "tests/parsers/random_input.hpp"
-#include "tools/commands/setup/settings_text.hpp"
+#include "tools/deployment/directory/settings_text.hpp"
 #include "tools/migration/machine/systemd.hpp"
 
 namespace troupe::testing {
 namespace {
 
-namespace setup = tools::setup;
+namespace deployment = tools::deployment;
 
 /// A file as an operator writes it, with comments, values of several lines, and values that look like keys or headers.
 std::string random_settings(random_input& random) {
@@ -61,9 +61,9 @@ TEST_CASE("configuration files that are combined as text have the values of both
     CAPTURE(base);
     CAPTURE(own);
     auto expected = values_in(own);
-    REQUIRE(values_in(setup::settings_text(setup::settings_in(own))) == expected);
+    REQUIRE(values_in(deployment::settings_text(deployment::settings_in(own))) == expected);
     expected.merge(values_in(base));
-    REQUIRE(values_in(setup::overridden(base, own)) == expected);
+    REQUIRE(values_in(deployment::overridden(base, own)) == expected);
   });
 }
 

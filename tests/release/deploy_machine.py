@@ -1,7 +1,6 @@
 """What `troupe apply` does on a machine with systemd: it judges each step, goes back, and lets systemd run the restart check."""
 
 import contextlib
-import os
 import re
 import select
 import shutil
@@ -189,11 +188,8 @@ class ServiceSettings(DeploymentTest):
         self.machines.write(1, DROP_IN, f"[Service]\nSupplementaryGroups=keys\nEnvironment=AWS_ACCESS_KEY_ID={s3_server.ACCESS_KEY}\n"
                                         f"Environment=AWS_SECRET_ACCESS_KEY={s3_server.SECRET_KEY}\n")
         self.sh(1, "systemctl daemon-reload")
-        self.assertIn("troupe backup init", self.deploy(succeeds=False))
-        self.sh(1, f"set -a && . /etc/default/troupe && AWS_ACCESS_KEY_ID={s3_server.ACCESS_KEY} AWS_SECRET_ACCESS_KEY={s3_server.SECRET_KEY} "
-                   f"troupe backup init --repository={s3.url('prod')} --s3-endpoint={s3.endpoint} --s3-ca=/etc/s3-ca.pem")
-        self.deploy()
-        self.machines.wait_for(lambda: os.listdir(s3.bucket), "the node has written to the bucket")
+        self.assertIn("zoo1: create the backup repository", self.deploy())
+        self.machines.wait_for(lambda: "0x" in self.sh(1, "troupe status | grep 'recovery point' || true"), "the node has written to the bucket")
 
     def test_the_check_of_an_unpacked_release(self):
         self.boot("zoo1").install_troupe()

@@ -120,8 +120,8 @@ class Rounds(MachinesTest, UnderWrites):
         self.connect("billing")
         self.admin("troupe init --dir=prod --rotate-ca=finish")
         refusal = self.admin(DEPLOY, succeeds=False)
-        self.assertRegex(refusal, r"(?s)CN=admin \(1 connection\); CN=app \(1 connection\)\..*--allow-downtime")
-        self.assertIn("Deployed", self.admin(DEPLOY + " --allow-downtime"))
+        self.assertRegex(refusal, r"(?s)CN=admin \(1 connection\); CN=app \(1 connection\)\..*--allow-lockout")
+        self.assertIn("Deployed", self.admin(DEPLOY + " --allow-lockout"))
         self.assertIn("3 of 3 voters in sync", self.admin("troupe status --dir=prod"))
 
 

@@ -8,7 +8,6 @@ import zookeeper_machines
 from in_place import InPlaceTest
 from kazoo.client import KazooClient
 from kazoo.retry import KazooRetry
-from runbook import Runbook
 from systemd_machines import WORKSTATION, make_next_package
 
 HOSTS = "zoo1", "zoo2", "zoo3", "zoo4"
@@ -96,7 +95,8 @@ class Story(InPlaceTest):
         self.follow_recipe("TLS between the nodes")
         self.follow_recipe("TLS for clients", blocks=slice(1))
         self.move_the_holder_to_tls()
-        self.follow_recipe("TLS for clients", blocks=slice(1, None))
+        # The holder leaves the plain port only when its connection ends.
+        self.follow_recipe("TLS for clients", blocks=slice(1, None), options="--allow-lockout")
         for node in VOTERS:
             self.assertEqual(self.machines.listening_ports(node) & {2181, 2281}, {2281})
             self.assertNotIn("-required = false", self.sh(node, "grep ^peer- /etc/troupe/node.conf"))
@@ -108,8 +108,7 @@ class Story(InPlaceTest):
     def upgrade(self):
         (self.machines.home / "new").mkdir()
         make_next_package(self.machines.home / "new/troupe_2.deb", changes_node_conf=True)
-        loop = re.search(r"(?ms)^\$ (for id.*?done)$", Runbook("production.md", "Upgrade", None, {}).text)[1]
-        self.admin("""scp() { ssh "${3%:*}" "cat > ${3#*:}" < "$2"; }\n""" + loop)
+        self.admin("troupe deploy --dir=prod --yes --package=new/troupe_2.deb")
         for node in VOTERS:
             self.assertEqual(self.sh(node, "dpkg-query --show --showformat='${Version}' troupe"), artifacts.VERSION + "-2")
         self.assert_healthy()
@@ -148,8 +147,8 @@ class Story(InPlaceTest):
         self.admin("troupe certs --dir=prod billing && echo 'slow-request = 2s' >> prod/common.conf && troupe deploy --dir=prod --yes")
         self.admin("troupe certs --dir=copy --revoke billing && echo 'max-outstanding = 900' >> copy/common.conf")
         self.assertIn("--adopt", self.admin("troupe deploy --dir=copy --yes", succeeds=False))
-        self.assertIn("keeps your edit", self.admin("troupe init --dir=copy --adopt"))
-        self.admin("troupe deploy --dir=copy --yes")
+        self.assertIn("copy/common.conf was replaced", self.admin("troupe init --dir=copy --adopt"))
+        self.admin("grep ^max-outstanding copy/before-adopt/*/common.conf >> copy/common.conf && troupe deploy --dir=copy --yes")
         self.sh(3, "grep 'slow-request = 2s' /etc/troupe/node.conf && grep 'max-outstanding = 900' /etc/troupe/node.conf")
         for file in "first.pem", "prod/billing.pem":
             self.cli("ls /", login=f"--tls-ca=prod/ca.pem --tls-certificate={file}", succeeds=False)

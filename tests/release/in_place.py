@@ -110,9 +110,8 @@ class InPlaceTest(MachinesTest):
         self.sh(WORKSTATION, line.replace("zoo1 zoo2 zoo3", " ".join(self.machines.hosts[node] for node in self.machines.nodes)))
         self.assertIn("Nothing to do", self.sh(WORKSTATION, "troupe deploy --dir=prod"))
         self.assertEqual(running(), before)
-        self.machines.create_repository("/backups/prod")
 
-    def follow_recipe(self, heading, blocks=slice(None), further_lines=""):
+    def follow_recipe(self, heading, blocks=slice(None), further_lines="", options=""):
         """Puts the section's settings into common.conf, and deploys them."""
         recipe = Runbook("production.md", heading, None, {})
         lines = "".join(recipe.blocks("ini")[blocks]) + further_lines
@@ -121,7 +120,7 @@ class InPlaceTest(MachinesTest):
         for key in re.findall(r"(?m)^[\w-]+", lines) + re.findall(r"Delete the line `([\w-]+)", recipe.text):
             text = re.sub(rf"(?m)^{key} *=.*\n", "", text)
         file.write_text(text + lines)
-        print(self.sh(WORKSTATION, "troupe deploy --dir=prod --yes"), flush=True)
+        print(self.sh(WORKSTATION, f"troupe deploy --dir=prod --yes {options}"), flush=True)
         self.assert_locks_kept()
 
     def follow_checklist(self):

@@ -15,8 +15,8 @@ host=${@: -2:1} line=${@: -1}
 [ -d "$MACHINES/$host" ] || exit 255
 echo -n 'Welcome'
 case $line in
-  *--json*) cat > /dev/null; echo; echo '{"has_work": true, "is_running": true}';;
-  *apply*) tar -xC "$MACHINES/$host";;
+  *--json*) cat > /dev/null; sh -c "${line%%;*}"; echo '{"has_work": true, "is_running": true}';;
+  *apply*) sh -c "${line%%;*}"; tar -xC "$MACHINES/$host";;
   *) line=${line//sudo /}; sh -c "${line//\\/etc\\/troupe/$MACHINES/$host}";;
 esac
 """
@@ -159,41 +159,68 @@ class Adopt(harness.CommandTest):
         self.troupe("init", "--dir=prod", *HOSTS)
         self.assert_refused(self.run_troupe("init", "--dir=prod", "--adopt"), "give a new --dir")
 
-    def test_an_outdated_copy_keeps_its_own_edits(self):
+    def test_the_deployment_replaces_the_edits_of_an_outdated_copy(self):
         self.deploy_and_copy()
-        self.append("prod/common.conf", "tick = 1s\nslow-request = 2s")
+        self.append("prod/common.conf", "tick = 1s")
         self.put("prod/jaas.conf", "ann")
         (self.dir / "prod/machines/zoo2.conf").unlink()
         self.deploy("prod", "zoo2")
-        self.append("copy/common.conf", "; For the batch job.\nmax-outstanding = 900")
+        self.append("copy/common.conf", "max-outstanding = 900")
+        self.put("copy/jaas.conf", "ann, bob, eve")
         self.put("copy/machines/zoo1/zk.keytab", "renewed")
         output = self.adopt("copy")
-        self.assertNotIn("was replaced", output)
         self.assertEqual([host for host in HOSTS if f"{host} has missed that deployment" in output], ["zoo1", "zoo3"])
-        self.assertEqual(self.text("copy/common.conf"), self.text("prod/common.conf") + "; For the batch job.\nmax-outstanding = 900\n")
-        self.assertEqual((self.text("copy/jaas.conf"), self.text("copy/machines/zoo1/zk.keytab")), ("ann", "renewed"))
+        aside, = (self.dir / "copy/before-adopt").iterdir()
+        for name, edit in ("common.conf", "max-outstanding"), ("jaas.conf", "eve"), ("machines/zoo1/zk.keytab", "renewed"):
+            self.assertEqual(self.text(f"copy/{name}"), self.text(f"prod/{name}"))
+            self.assertIn(edit, (aside / name).read_text())
+            self.assertIn(f"copy/{name} was replaced", output)
+        self.assertNotIn("members was replaced", output)
         self.assertFalse((self.dir / "copy/machines/zoo2.conf").exists())
+        self.append("copy/common.conf", "max-outstanding = 900")
         self.assertIn("already knows", self.adopt("copy"))
         self.assertIn("max-outstanding", self.text("copy/common.conf"))
 
-    def test_an_edit_that_conflicts_is_set_aside(self):
-        for has_written_nodes in False, True:
-            with self.subTest(has_written_nodes):
-                for name in "prod", "copy", "etc":
-                    shutil.rmtree(self.dir / name, ignore_errors=True)
-                self.deploy_and_copy()
-                for directory, tick, users in ("prod", "1s", "ann"), ("copy", "3s", "ann, bob, eve"):
-                    self.append(f"{directory}/common.conf", f"tick = {tick}")
-                    self.put(f"{directory}/jaas.conf", users)
-                self.deploy("prod")
-                if has_written_nodes:
-                    self.troupe("init", "--dir=copy")
-                output = self.adopt("copy")
-                aside, = (self.dir / "copy/before-adopt").iterdir()
-                for name, edit in ("common.conf", "tick = 3s"), ("jaas.conf", "eve"):
-                    self.assertEqual(self.text(f"copy/{name}"), self.text(f"prod/{name}"))
-                    self.assertIn(edit, (aside / name).read_text())
-                    self.assertIn(f"copy/{name} was replaced", output)
+    def adopt_with_certificates_named_after_the_hosts(self):
+        self.set_up_by_hand()
+        self.troupe("certs", "--dir=ours", "--server-auth", *HOSTS)
+        for host in HOSTS:
+            for name in f"{host}.pem", "ca.pem":
+                self.put(f"etc/{host}/{name}", self.text(f"ours/{name}"))
+            tls = f'[troupe]\nsecure-client-port = 2281\ntls-certificate = "{host}.pem"\ntls-ca = "ca.pem"\n'
+            self.put(f"etc/{host}/node.conf", self.text(f"etc/{host}/node.conf").replace("[troupe]\n", tls))
+        self.adopt("prod", *HOSTS)
+        shutil.copy(self.dir / "ours/ca.key", self.dir / "prod")
+
+    def test_a_certificate_with_another_name_is_renewed_by_certs_and_not_by_renew(self):
+        self.adopt_with_certificates_named_after_the_hosts()
+        self.assert_refused(self.run_troupe("deploy", "--dir=prod", "--dry-run", "--renew"), "renews only node.pem", "`troupe certs`")
+        self.troupe("certs", "--dir=prod", "zoo1")
+        self.deploy("prod")
+        self.assertEqual(self.text("etc/zoo1/zoo1.pem"), self.text("prod/zoo1.pem"))
+        self.assertNotEqual(self.text("etc/zoo1/zoo1.pem"), self.text("ours/zoo1.pem"))
+
+    def test_a_renewal_that_the_file_of_a_machine_hides_is_refused(self):
+        """Release 0.11 has adopted such a certificate into machines/HOST."""
+        self.adopt_with_certificates_named_after_the_hosts()
+        self.put("prod/machines/zoo1/zoo1.pem", self.text("ours/zoo1.pem"))
+        self.troupe("certs", "--dir=prod", "zoo1")
+        self.assert_refused(self.run_troupe("deploy", "--dir=prod", "--dry-run"), "prod/zoo1.pem would have no effect", "prod/machines/zoo1/zoo1.pem")
+        (self.dir / "prod/machines/zoo1/zoo1.pem").unlink()
+        self.troupe("deploy", "--dir=prod", "--dry-run")
+
+    def test_the_scripts_of_a_repository_stay_executable(self):
+        self.troupe("init", "--dir=prod", *HOSTS)
+        self.append("prod/common.conf", 'backup = {put = "/etc/troupe/store put %p %f", get = "/etc/troupe/store get %f %p", '
+                                        'list = "ls-store --config=/etc/troupe/store.conf", remove = "true"}')
+        for name in "store", "nodes/zoo1/helper":
+            self.put(f"prod/{name}", f"#!/bin/sh\necho {name}").chmod(0o700)
+        self.put("prod/machines/zoo1/store.conf", "token")
+        self.deploy("prod")
+        self.adopt("new", *HOSTS)
+        for name, is_program in ("store", True), ("nodes/zoo1/helper", True), ("nodes/zoo2/store", True), ("machines/zoo1/store.conf", False):
+            self.assertEqual(self.text(f"new/{name}"), self.text(f"prod/{name}"))
+            self.assertEqual(os.access(self.dir / "new" / name, os.X_OK), is_program, name)
 
     def test_an_outdated_copy_follows_a_rotation_of_the_ca(self):
         self.deploy_and_copy()

@@ -21,9 +21,10 @@ cat >> {directory}/sudo-input
 files=${{3#--from=}}
 echo $files >> {directory}/sources
 case "$*" in
-  *--json) diff -r $files $MACHINE > /dev/null 2>&1 && work=false || work=true
+  *--json*) diff -r $files $MACHINE > /dev/null 2>&1 && work=false || work=true
+    members=$(sed -n 's/.*id = \\(.*\\), address = \\(".*"\\).*/"\\1": \\2/p' $files/node.conf | paste -sd,)
     echo '{{"has_work": '$work', "errors": '"${{ERRORS:-[]}}"', "is_running": true, "has_quorum": true, "is_in_sync": true,' \\
-      '"members": {{"1": "zoo1:2681", "2": "zoo2:2681", "3": "zoo3:2681"}}}}';;
+      '"members": {{'"$members"'}}}}';;
   *) rm -rf $MACHINE && cp -a $files $MACHINE;;
 esac
 """
@@ -166,10 +167,19 @@ class Deploy(harness.CommandTest):
         self.assertEqual([folder for folder in sources if os.path.exists(folder)], [])
 
     def test_what_a_machine_prints_instead_of_a_report_is_shown(self):
-        self.write("#!/bin/sh\nprintf 'This account is locked'\nexit 1\n", "sudo")
-        errors = self.run_troupe("deploy", "--yes")[2]
-        for part in "This account is locked", r"\x1b]0;title", "requiretty":
-            self.assertIn(part, errors)
+        for program, code in ("sudo", 1), ("ssh", 0):
+            self.write(f"#!/bin/sh\nprintf '\\033]0;This account is locked'\nexit {code}\n", program)
+            errors = self.run_troupe("deploy", "--yes")[2]
+            for part in r"\x1b]0;This account is locked", "requiretty":
+                self.assertIn(part, errors)
+
+    def test_only_a_deb_is_taken_as_a_package(self):
+        for name in "prod/members", "missing.deb", "prod":
+            self.assert_refused(self.run_troupe("deploy", "--yes", f"--package={name}"), "is not a .deb file")
+
+    def test_a_certificate_that_no_node_gets_is_named(self):
+        self.assertIn("no setting names zoo1.pem", self.run_troupe("certs", "zoo1")[2])
+        self.assertEqual(self.run_troupe("certs", "billing")[2], "")
 
     def test_a_machine_that_accepts_connections_but_does_not_answer_is_named(self):
         ssh = shutil.which("ssh") or self.skipTest("ssh is not installed")

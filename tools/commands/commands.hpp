@@ -6,23 +6,15 @@
 #include <stdexcept>
 #include <string>
 
+#include "tools/common/complaint.hpp"
+
 namespace troupe::tools {
 
 /// Runs a subcommand after the command line has been parsed. Returns the exit code: 0 for success, 1 for a failure,
 /// 2 if the request, the configuration or the machine does not allow it. An exception is printed, and means 1.
 using run_command = std::function<int()>;
 
-/// An invalid request: exit code 2. what() may have several lines.
-class usage_error : public std::runtime_error {
- public:
-  using std::runtime_error::runtime_error;
-};
-
 /// 2 for an invalid request, also of a library, and otherwise 1.
 int exit_code_of(const std::exception&);
-
-/// Prints "troupe: LINE" on stderr for each line of `what`.
-void complain(const std::string& what);
-std::string complaint(const std::string& what);  ///< the text that `complain` prints
 
 }  // namespace troupe::tools

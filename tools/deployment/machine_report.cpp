@@ -1,5 +1,6 @@
 #include "tools/deployment/machine_report.hpp"
 
+#include <format>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
@@ -11,7 +12,24 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(machine_report, differences, err
                                                 restart_keys, has_work, is_new, is_running, certificate, has_quorum,
                                                 is_in_sync, is_leader, stop_obstacle, voters_in_sync, members,
                                                 locked_out_clients, has_transition, lacks_backup_key, manual_steps,
-                                                release, withdraws, can_finish)
+                                                release, withdraws, can_finish, missing_repository, has_status,
+                                                refuses_writes, roles, listed_members, listed_roles)
+
+member_texts addresses_of(const zab::membership& all) {
+  member_texts texts;
+  for (const auto& one : all.members) texts[std::to_string(one.id)] = one.address.text();
+  return texts;
+}
+
+member_texts roles_of(const zab::membership& all) {
+  member_texts texts;
+  for (const auto& one : all.members) {
+    const auto weight = one.weight != 1 ? std::format(" of weight {}", one.weight) : "";
+    const auto group = one.group != 0 ? std::format(" in group {}", one.group) : "";
+    texts[std::to_string(one.id)] = one.observer ? "an observer" : std::format("a voter{}{}", weight, group);
+  }
+  return texts;
+}
 
 std::string mixed_releases(const std::map<std::string, std::string>& releases) {
   std::map<std::string, std::string> hosts;

@@ -8,7 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "cluster/members/membership.hpp"
+
 namespace troupe::tools::deployment {
+
+using member_texts = std::map<std::string, std::string>;  ///< by the node's id
+
+member_texts addresses_of(const zab::membership&);
+/// Each is a text such as "an observer" or "a voter of weight 2".
+member_texts roles_of(const zab::membership&);
 
 struct machine_report {
   std::vector<std::string> differences{};
@@ -19,14 +27,15 @@ struct machine_report {
   bool has_work = false;  ///< a file changes, or an earlier run was interrupted before the reload
   bool is_new = false;    ///< no files of `troupe init` are installed yet
   bool is_running = false;
-  std::string certificate{};  ///< the installed one in PEM, without its key
-  std::string release{};      ///< of the running node, or else of the executable
-  /// The connections whose certificate is of a CA that the new files drop, by identity.
-  std::map<std::string, std::uint64_t> locked_out_clients{};
+  std::string certificate{};                                  ///< the installed one in PEM, without its key
+  std::string release{};                                      ///< of the running node, or else of the executable
+  std::map<std::string, std::uint64_t> locked_out_clients{};  ///< see locked_out_clients.hpp
+  std::string
+      missing_repository{};  ///< the error about a new place of the backups, if `troupe backup init` would cure it
 
   // See withdrawal_plan.hpp.
   bool withdraws = false;   ///< these files do, or an earlier step that no `troupe apply --finish` has followed
-  bool can_finish = false;  ///< The machine's release has that option.
+  bool can_finish = false;  ///< The release that the machine will have after its step has that option.
 
   // See transition.hpp.
   bool has_transition = false;  ///< --transition would install other files
@@ -34,12 +43,19 @@ struct machine_report {
   std::string manual_steps{};
 
   // The ensemble as the running node sees it.
+  bool has_status = false;
+  bool refuses_writes = false;
   bool has_quorum = false;
   bool is_in_sync = false;
   bool is_leader = false;
   std::string stop_obstacle{};  ///< empty if the node is safe to stop
   std::set<int> voters_in_sync{};
-  std::map<std::string, std::string> members{};  ///< peer addresses by id
+  member_texts members{};  ///< the peer addresses
+  member_texts roles{};
+
+  // The same two, as the installed node.conf has them.
+  member_texts listed_members{};
+  member_texts listed_roles{};
 };
 
 /// A warning if the machines have different releases, and otherwise empty. `releases`: by host.

@@ -1,8 +1,9 @@
-#include "tools/deployment/apply_plan.hpp"
+#include "tools/deployment/machine/apply_plan.hpp"
 
 #include <doctest/doctest.h>
 
 #include "base/text.hpp"
+#include "tools/deployment/machine/locked_out_clients.hpp"
 
 namespace troupe::tools::deployment {
 namespace {
@@ -51,6 +52,46 @@ TEST_CASE_FIXTURE(deployed_machine, "only a setting that no reload applies needs
   CHECK(plan().restart_keys.empty());
 }
 
+TEST_CASE_FIXTURE(deployed_machine, "a new content of a file needs a restart if the node reads it only at its start") {
+  wanted.settings = {{"plugins", {R"(["/etc/troupe/lib/a.so", "/etc/troupe/b.so"])"}},
+                     {"actors", {R"([{name = "a", client-password-file = "password"}])"}},
+                     {"peer-secret-alternative", {R"("/etc/troupe/second")"}},
+                     {"sasl-users", {R"("/etc/troupe/jaas.conf")"}},
+                     {"kerberos-keytab", {R"("/etc/troupe/zk.keytab")"}}};
+  for (const auto* name : {"lib/a.so", "a.so", "password", "second", "jaas.conf", "zk.keytab"}) {
+    machine.installed.files[name] = "1";
+    wanted.files[name] = "2";
+  }
+  CHECK(plan().restart_keys == std::set<std::string>{"lib/a.so", "password", "second"});
+}
+
+TEST_CASE_FIXTURE(deployed_machine, "another release needs a restart, and its settings are not compared") {
+  machine.running = {{}, wanted.settings};
+  machine.changes_release = true;
+  CHECK(plan().restart_keys == std::set<std::string>{"the package"});
+  CHECK(plan().differences.empty());
+}
+
+TEST_CASE("a port can lock its clients out if it closes, moves or demands more") {
+  const setting_map now{{"client-port", {"2181"}},
+                        {"client-address", {R"("0.0.0.0")"}},
+                        {"secure-client-port", {"2281"}},
+                        {"tls-client-certificates", {R"("want")"}},
+                        {"actor-port", {"0"}}};
+  const auto narrowed = [&](const std::string& key, const std::string& value) {
+    auto next = now;
+    next[key].value = value;
+    return joined(narrowed_ports({now, next}), ", ", [](const auto& port) { return std::to_string(port.first); });
+  };
+  CHECK(narrowed("client-port", "0") == "2181");
+  CHECK(narrowed("secure-client-port", "2282") == "2281");
+  CHECK(narrowed("client-address", R"("127.0.0.1")") == "2181");
+  CHECK(narrowed("tls-client-certificates", R"("need")") == "2281");
+  CHECK(narrowed("enforce-auth-schemes", R"(["sasl"])") == "2181, 2281");
+  CHECK(narrowed("actor-port", "3181").empty());
+  CHECK(narrowed("tls-crl", R"("/etc/troupe/ca.crl")").empty());
+}
+
 TEST_CASE_FIXTURE(deployed_machine, "a restart stays pending when the files are installed already") {
   machine.pending_keys = {"memory"};
   CHECK(plan().restart_keys == machine.pending_keys);
@@ -62,6 +103,8 @@ TEST_CASE_FIXTURE(deployed_machine, "the directory of the last deployment can ro
   wanted.files["backup.key"] = wanted.files["peer-secret"] = "2";
   wanted.backup_keys = {"new", "old", "oldest"};
   wanted.history.emplace_back("c");
+  wanted.settings["peer-secret"].value = R"("/etc/troupe/peer-secret")";
+  wanted.settings["backup.key-file"].value = R"("/etc/troupe/backup.key")";
   CHECK(plan().refusals.empty());
   CHECK(plan().restart_keys == std::set<std::string>{"peer-secret"});
   wanted.backup_keys.pop_back();

@@ -1,4 +1,4 @@
-#include "tools/deployment/deploy_plan.hpp"
+#include "tools/deployment/remote/deploy_plan.hpp"
 
 #include <doctest/doctest.h>
 
@@ -14,25 +14,38 @@ struct serving_ensemble {
   std::vector<checked_machine> machines;
   deploy_request request;
 
+  zab::membership listed;  ///< by the new files
+
   serving_ensemble() {
-    for (int id = 1; id <= 3; ++id)
-      add(id).report = {.has_work = true,
-                        .is_running = true,
-                        .has_quorum = true,
-                        .is_in_sync = true,
-                        .is_leader = id == 1,
-                        .members = {{"1", "zoo1:1"}, {"2", "zoo2:1"}, {"3", "zoo3:1"}}};
+    for (int id = 1; id <= 3; ++id) add(id);
+    for (auto& one : machines)
+      one.report = {.has_work = true,
+                    .is_running = true,
+                    .has_quorum = true,
+                    .is_in_sync = true,
+                    .is_leader = one.id == 1,
+                    .members = addresses_of(listed),
+                    .roles = roles_of(listed),
+                    .listed_members = addresses_of(listed),
+                    .listed_roles = roles_of(listed)};
   }
 
   checked_machine& add(int id) {
     const auto host = "zoo" + std::to_string(id);
-    machines.push_back({id, host, host + ":1", {.has_work = true, .is_new = true}});
+    const auto node = static_cast<node_id>(id);
+    if (listed.find(node) == nullptr) listed.members.push_back({.id = node, .address = {host, 1}});
+    machines.push_back({id, host, {}, {.has_work = true, .is_new = true}});
     return machines.back();
   }
-  deploy_plan plan() const { return plan_deploy(machines, request); }
+  std::string errors() const { return joined(plan().errors, "\n"); }
+  deploy_plan plan() const {
+    auto checked = machines;
+    for (auto& one : checked) one.members = listed;
+    return plan_deploy(checked, request);
+  }
   std::string steps() const {
     return joined(plan().steps, ", ", [&](const deploy_step& step) {
-      constexpr std::array names{"certificate", "reload", "restart", "start", "add", "await"};
+      constexpr std::array names{"certificate", "reload", "restart", "start", "members", "await", "repository"};
       const bool is_forced = step.kind == step_kind::restart && step.is_forced;
       return names.at(static_cast<std::size_t>(step.kind)) + (" " + std::to_string(machines[step.machine].id)) +
              (is_forced ? " forced" : "") + (step.waits ? "" : " at once");
@@ -68,17 +81,89 @@ TEST_CASE_FIXTURE(serving_ensemble, "new machines are added last, through a node
   machines[0].report = {.has_work = true};
   add(4);
   add(5);
-  CHECK(steps() == "start 1, reload 2, reload 3, start 4 at once, add 4, start 5 at once, add 5");
-  CHECK(plan().steps.back().through == 1);
+  listed.members.back().observer = true;
+  CHECK(steps() == "start 1, reload 2, reload 3, start 4 at once, start 5 at once, members 2, await 4, await 5");
+  CHECK(joined(plan().members.changes, ", ") == "add node 4 as a voter, add node 5 as an observer");
+  machines.pop_back();
+  CHECK(errors().contains("would add the skipped node 5"));
+  machines.pop_back();
+  CHECK(steps() == "start 1, reload 2, reload 3");
+}
+
+TEST_CASE_FIXTURE(serving_ensemble,
+                  "a member is removed only if the last deployment has listed it, and a quorum stays") {
+  machines.pop_back();
+  listed.members.pop_back();
+  machines[0].report.listed_roles.erase("3");
+  CHECK(steps() == "reload 2, reload 1, members 1");
+  CHECK(plan().members.removed == std::vector<std::string>{"node 3 (zoo3:1)"});
+  SUBCASE("no machine lists it") {
+    machines[1].report.listed_roles.erase("3");
+    CHECK(errors().contains("`sudo troupe member remove 3`"));
+  }
+  SUBCASE("another voter is skipped") {
+    machines[0].report.listed_roles = machines[1].report.listed_roles;
+    machines.pop_back();
+    CHECK(errors().contains("no quorum of the voters"));
+    machines[0].report.voters_in_sync = {1, 2};
+    CHECK(errors().empty());
+  }
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "a role changes only if this deployment changes it") {
+  listed.members[1].observer = true;
+  listed.members[2].weight = 2;
+  CHECK(joined(plan().members.changes, ", ") == "make node 2 an observer, make node 3 a voter of weight 2");
+  CHECK(steps() == "reload 2, reload 3, reload 1, members 1");
+  for (auto& one : machines) one.report.listed_roles = roles_of(listed);
+  CHECK(errors().contains("node 2 is a voter, but"));
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "no option lets a deployment move a node, unless the ensemble follows its files") {
+  listed.members[1].address.host = "new2";
+  request.skips_peers = true;
+  CHECK(errors().contains("member address 2 new2:1"));
   request.follows_files = true;
-  CHECK(plan().steps.back().kind == step_kind::await_sync);
+  CHECK(errors().empty());
+  request.follows_files = false;
+  machines[0].report.listed_members = addresses_of(listed);
+  CHECK(errors().empty());
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "a backup repository is created only if its place is new to the whole ensemble") {
+  request.has_served = true;
+  for (auto& one : machines) one.report.missing_repository = "not a repository";
+  CHECK(steps() == "repository 1, reload 2, reload 3, reload 1");
+  SUBCASE("one machine finds it") { machines[2].report.missing_repository.clear(); }
+  SUBCASE("one machine is skipped") { request.skips_machines = true; }
+  SUBCASE("all machines are replacements") {
+    for (auto& one : machines) one.report.is_new = true;
+  }
+  CHECK(errors().starts_with("zoo1: not a repository"));
+}
+
+TEST_CASE_FIXTURE(serving_ensemble,
+                  "the repair of a node that refuses writes comes first, and the others wait for it") {
+  request.restarts_all = true;
+  machines[2].report.refuses_writes = true;
+  machines[0].report.stop_obstacle = machines[1].report.stop_obstacle = "the disk of node 3 is full";
+  CHECK(steps() == "restart 3, restart 2, restart 1");
+  CHECK(plan().risks.empty());
+}
+
+TEST_CASE_FIXTURE(serving_ensemble, "the repair of only one node that has no leader is no risk") {
+  machines.resize(1);
+  machines[0].report = {.restart_keys = {"memory"}, .is_running = true, .has_status = true};
+  CHECK(steps() == "restart 1 forced at once, await 1");
+  CHECK(plan().risks.empty());
 }
 
 TEST_CASE_FIXTURE(serving_ensemble, "a new machine does not take the id of a member elsewhere") {
   machines.pop_back();
   add(3);
   CHECK(steps() == "start 3, reload 2, reload 1");
-  machines.back().peer_address = "zoo9:1";
+  listed.members.back().address.host = "zoo9";
+  request.follows_files = true;
   CHECK(plan().errors.at(0).find("member address 3 zoo9:1") != std::string::npos);
 }
 
@@ -133,6 +218,13 @@ TEST_CASE_FIXTURE(serving_ensemble, "without a quorum, only an error in a node's
   CHECK(steps().empty());
 }
 
+TEST_CASE_FIXTURE(serving_ensemble, "--no-peers is advised only against a skipped node") {
+  machines[0].report.peer_refusals = {{"3", "refused"}};
+  CHECK_FALSE(errors().contains("--no-peers"));
+  machines.pop_back();
+  CHECK(errors().contains("--no-peers"));
+}
+
 TEST_CASE_FIXTURE(serving_ensemble, "a revoked certificate is replaced before any node gets the list") {
   machines[0].is_installed_certificate_revoked = true;
   machines[1].report.peer_refusals = {{"1", "revoked"}};
@@ -159,8 +251,7 @@ TEST_CASE_FIXTURE(serving_ensemble, "a transition comes first as long as a runni
   SUBCASE("but not if no transition helps, and then the refusal names the steps") {
     for (auto& one : machines) one.report.has_transition = false;
     machines[1].report.manual_steps = "First this";
-    CHECK(plan().errors ==
-          std::vector<std::string>{"zoo2: another secret. First this. To deploy anyway, add --no-peers"});
+    CHECK(plan().errors == std::vector<std::string>{"zoo2: another secret. First this"});
   }
   CHECK_FALSE(needs_transition(machines));
 }
@@ -177,10 +268,12 @@ TEST_CASE_FIXTURE(serving_ensemble, "new machines and requested restarts wait fo
   CHECK(steps() == "reload 2, reload 3, reload 1");
 }
 
-TEST_CASE_FIXTURE(serving_ensemble, "dropping the CA of connected clients is a risk that names them") {
+TEST_CASE_FIXTURE(serving_ensemble, "connected clients that can be locked out are named, and force no restart") {
   machines[0].report.locked_out_clients = {{"CN=app", 1}, {"CN=billing", 1}};
   machines[2].report.locked_out_clients = {{"CN=app", 2}};
-  CHECK(joined(plan().risks, "").find("CN=app (3 connections); CN=billing (1 connection)") != std::string::npos);
+  request.restarts_all = true;
+  CHECK(plan().lockout.contains("CN=app (3 connections); CN=billing (1 connection)"));
+  CHECK(steps() == "restart 2, restart 3, restart 1");
 }
 
 }  // namespace

@@ -3,9 +3,9 @@
 #include <random>
 
 #include "base/text.hpp"
+#include "tools/deployment/certificates/issued_record.hpp"
+#include "tools/deployment/certificates/renewal.hpp"
 #include "tools/deployment/history.hpp"
-#include "tools/deployment/issued_record.hpp"
-#include "tools/deployment/renewal.hpp"
 
 namespace troupe::tools::deployment {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/deployment/step_verdict.hpp"
+#include "tools/deployment/machine/step_verdict.hpp"
 
 #include <doctest/doctest.h>
 
@@ -47,7 +47,7 @@ TEST_CASE_FIXTURE(restarted_node, "some failed steps are never undone") {
   SUBCASE("a revocation") { step.withdrawal = "the revocation list"; }
   SUBCASE("only a restart") { step.has_former_files = false; }
   CHECK(outcome() == step_outcome::stop);
-  CHECK_FALSE(judge_step(step, now, 0, false).why_files_stay.empty());
+  CHECK(judge_step(step, now, 0, false).why_files_stay.empty() == !step.has_former_files);
 }
 
 TEST_CASE("a finding is not new because its numbers have changed") {

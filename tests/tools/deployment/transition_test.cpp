@@ -1,4 +1,4 @@
-#include "tools/deployment/transition.hpp"
+#include "tools/deployment/machine/transition.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "tools/deployment/withdrawal_plan.hpp"
+#include "tools/deployment/machine/withdrawal_plan.hpp"
 
 #include <doctest/doctest.h>
 

@@ -319,9 +319,11 @@ std::optional<std::string> try_sync(const member_options& o, const client_option
     print_members(now);
     return std::nullopt;
   }
-  auto wanted = config.membership();
-  for (auto& one : wanted.members)
-    if (const auto* present = now.find(one.id); present && wanted.from_file) one.address = present->address;
+  auto wanted = members::with_listed_ports(config.membership(), config.listed_ports());
+  for (auto& one : wanted.members) {
+    const auto* present = now.find(one.id);
+    if (present != nullptr && (wanted.from_file || status::is_wildcard(one.address))) one.address = present->address;
+  }
   const auto plan = members::member_sync(wanted.members, o.remove_only).plan(now);
   const auto leave_to_nodes = [&](const std::string& refusal) {
     if (o.remove_only || o.dry_run || !ask_node_to_apply_file(config))

@@ -142,6 +142,18 @@ int watch_status(const status_options& options) {
   return 1;
 }
 
+int status_through_ssh(const status_options& options, const std::vector<std::string>& hosts) {
+  std::string words = options.node_to_stop ? " --safe-to-stop=" + std::to_string(*options.node_to_stop) : "";
+  if (options.json) words += " --json";
+  if (options.strict) words += " --strict";
+  if (options.wait) words += " --wait";
+  if (options.skips_restart_check) words += " --skip-restart-check";
+  for (;; std::this_thread::sleep_for(watch_interval)) {
+    const int code = print_status_of_machines(hosts, words);
+    if (!options.watch || !std::cout) return code;
+  }
+}
+
 }  // namespace
 
 run_command add_status(CLI::App& app) {
@@ -174,6 +186,8 @@ run_command add_status(CLI::App& app) {
                  "with --safe-to-stop: does not check whether the node could come back")
       ->needs("--safe-to-stop");
   return [options] {
+    if (const auto hosts = machines_to_ask(options->ensemble); !hosts.empty())
+      return status_through_ssh(*options, hosts);
     options->directory_of_init = use_directory_of_init(options->ensemble);
     if (options->node_to_stop) return check_safe_to_stop(*options, *options->node_to_stop);
     return options->watch ? watch_status(*options) : print_status(*options);

@@ -25,6 +25,7 @@ constexpr auto help_examples = std::to_array<help_example>({
     {"Give a machine further names", "troupe init --dir=prod zoo1=zoo1.example.org,zk.example.org"},
     {"Bring a change to the machines", "troupe deploy --dir=prod"},
     {"Renew the certificates now", "troupe deploy --dir=prod --renew"},
+    {"Upgrade the ensemble, or roll it back", "troupe deploy --dir=prod --package=troupe.deb"},
     {"Show what would change, without a dead machine", "troupe deploy --dir=prod --dry-run --skip=zoo3"},
     {"Install the files of this machine's node", "troupe apply --from=prod/nodes/zoo1 --restart=if-needed --wait"},
     {"Start three nodes on this machine", "troupe up --dir=ensemble"},

@@ -1,7 +1,6 @@
 #include "tools/commands/node/ensemble_directory.hpp"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,9 +17,9 @@
 #include "server/config/configuration_reader.hpp"
 #include "server/config/listen_addresses.hpp"
 #include "server/config/secret_files.hpp"
-#include "tools/commands/setup/certificates.hpp"
-#include "tools/commands/setup/files.hpp"
-#include "tools/commands/setup/secured_ensemble.hpp"
+#include "tools/deployment/certificates/certificates.hpp"
+#include "tools/deployment/certificates/secured_ensemble.hpp"
+#include "tools/deployment/files.hpp"
 
 namespace troupe::tools {
 namespace {
@@ -92,7 +91,7 @@ std::string node_conf(const ensemble_plan& plan, int id) {
   text += "pid-file = \"pid\"\n";
   if (plan.is_secure) {
     text += "secure-metrics-port = " + std::to_string(port_at(metrics_port_distance, plan, id)) + "\n";
-    for (const auto& line : setup::security_settings()) add_unless_set(line);
+    for (const auto& line : deployment::security_settings()) add_unless_set(line);
   }
   if (!sets(plan, "max-client-connections")) {
     text +=
@@ -114,16 +113,16 @@ void remove_tls(node_config& config) {
 }
 
 void write_local_certificates(const fs::path& directory, const ensemble_plan& plan) {
-  setup::ensure_directory(directory, setup::private_directory_mode);
+  deployment::ensure_directory(directory, deployment::private_directory_mode);
   const directory_lock lock(directory);
-  std::vector<setup::node_place> places;
+  std::vector<deployment::node_place> places;
   places.reserve(static_cast<std::size_t>(plan.nodes));
   // ZooKeeper's client for Java verifies the name to which an address resolves.
   for (int id = 1; id <= plan.nodes; ++id)
     places.push_back({{"127.0.0.1", "localhost"}, node_directory(directory, id)});
   // `up` never renews them, so they last as long as their CA.
   // The clients' certificates also serve for trying out named actors, which accept connections.
-  setup::write_certificates(directory, places, setup::ca_days, setup::usage::client_and_server);
+  deployment::write_certificates(directory, places, deployment::ca_days, deployment::usage::client_and_server);
 }
 
 /// What is wrong with a file that is not written yet can only be one of the settings: "FILE:LINE: " would lead nowhere.
@@ -168,11 +167,11 @@ ensemble create_ensemble(const fs::path& directory, const ensemble_plan& plan) {
   fs::create_directories(directory);
   make_secret(directory);
   const auto mode =
-      has_passwords(plan_ensemble(directory, plan).front().config) ? setup::secret_mode : setup::public_mode;
+      has_passwords(plan_ensemble(directory, plan).front().config) ? deployment::secret_mode : deployment::public_mode;
   for (int id = 1; id <= plan.nodes; ++id) {
     const auto at = node_directory(directory, id);
     fs::create_directories(at);
-    setup::write_file(at / "node.conf", node_conf(plan, id), mode);
+    deployment::write_file(at / "node.conf", node_conf(plan, id), mode);
   }
   auto result = read_ensemble(directory);
   // Beside restored or imported data, a majority of new nodes could bootstrap an empty tree.
@@ -242,18 +241,6 @@ endpoint actor_endpoint(const node_config& config) {
 std::string connect_string(const ensemble& nodes) {
   return joined(nodes, ",", [](const auto& n) { return client_endpoint(n.config).text(); });
 }
-
-held_lock::held_lock(const fs::path& file, int open_flags) : fd_(::open(file.c_str(), open_flags | O_CLOEXEC, 0644)) {
-  const std::string what = "cannot lock " + file.string();
-  if (fd_ < 0) throw std::system_error(errno, std::generic_category(), what);
-  while (::flock(fd_, LOCK_EX) != 0) {
-    if (errno != EINTR) throw std::system_error(errno, std::generic_category(), what);
-  }
-}
-
-held_lock::~held_lock() { ::close(fd_); }
-
-directory_lock::directory_lock(const fs::path& directory) : held_lock(directory / "lock", O_RDWR | O_CREAT) {}
 
 // The network namespace, whose ports they are: every user may open it, and nothing is left behind.
 free_ports_lock::free_ports_lock() : held_lock("/proc/self/ns/net", O_RDONLY) {}

@@ -17,6 +17,7 @@
 #include "server/config/configuration.hpp"
 #include "tools/commands/commands.hpp"
 #include "tools/commands/node/process.hpp"
+#include "tools/common/held_lock.hpp"
 
 namespace troupe::tools {
 
@@ -74,25 +75,6 @@ endpoint client_endpoint(const node_config&);
 endpoint actor_endpoint(const node_config&);
 
 std::string connect_string(const ensemble&);
-
-/// An flock, held while it lives. Waits for whoever has it.
-class held_lock {
- public:
-  held_lock(const held_lock&) = delete;
-  held_lock& operator=(const held_lock&) = delete;
-
- protected:
-  held_lock(const std::filesystem::path& file, int open_flags);
-  ~held_lock();
-
- private:
-  int fd_;
-};
-
-/// Against another `up` or `down` of the directory.
-struct directory_lock : held_lock {
-  explicit directory_lock(const std::filesystem::path& directory);
-};
 
 /// Against others on this machine that look for free ports: those that one has found look free until its nodes listen.
 struct free_ports_lock : held_lock {

@@ -25,7 +25,7 @@
 #include "tools/commands/common/progress_bar.hpp"
 #include "tools/commands/node/ensemble_directory.hpp"
 #include "tools/commands/node/process.hpp"
-#include "tools/commands/setup/secured_ensemble.hpp"
+#include "tools/deployment/certificates/secured_ensemble.hpp"
 #include "tools/operations/status/node_words.hpp"
 
 namespace troupe::tools {
@@ -365,7 +365,7 @@ int up_command(const up_options& options) {
     return 1;
   }
   print_other_ports(std::cout, nodes);
-  if (options.is_secure) std::cout << "login: " << setup::administrator_options(options.directory) << "\n";
+  if (options.is_secure) std::cout << "login: " << deployment::administrator_options(options.directory) << "\n";
   std::cout << connect_string(nodes) << std::endl;
   return std::cout && !any_failed ? 0 : 1;
 }

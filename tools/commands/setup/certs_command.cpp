@@ -11,11 +11,11 @@
 #include "base/printable.hpp"
 #include "cluster/status/commands.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/setup/certificates.hpp"
-#include "tools/commands/setup/files.hpp"
-#include "tools/commands/setup/init_plan.hpp"
-#include "tools/commands/setup/machine_certificates.hpp"
-#include "tools/commands/setup/revocation.hpp"
+#include "tools/deployment/certificates/certificates.hpp"
+#include "tools/deployment/certificates/machine_certificates.hpp"
+#include "tools/deployment/certificates/revocation.hpp"
+#include "tools/deployment/directory/init_plan.hpp"
+#include "tools/deployment/files.hpp"
 
 namespace troupe::tools {
 
@@ -24,7 +24,7 @@ namespace {
 struct certs_options {
   std::filesystem::path directory;
   std::vector<std::string> names;
-  int days = setup::default_days;
+  int days = deployment::default_days;
   bool revokes = false;
   bool is_for_servers = false;
 };
@@ -41,12 +41,12 @@ void check_names(const std::vector<std::string>& names) {
 }
 
 int revoke_certificates(const certs_options& o) {
-  if (setup::trusted_cas(o.directory).empty())
+  if (deployment::trusted_cas(o.directory).empty())
     throw usage_error("certs: " + (o.directory / "ca.pem").string() +
                       " is missing or has no CA; give the --dir of your CA");
-  if (!std::ranges::all_of(o.names, setup::is_certificate_path)) setup::learn_certificates(o.directory);
-  auto result = setup::revoke(o.directory, o.names);
-  if (auto failure = result.revoked.empty() ? "" : setup::unused_revocation_list(o.directory); !failure.empty())
+  if (!std::ranges::all_of(o.names, deployment::is_certificate_path)) deployment::learn_certificates(o.directory);
+  auto result = deployment::revoke(o.directory, o.names);
+  if (auto failure = result.revoked.empty() ? "" : deployment::unused_revocation_list(o.directory); !failure.empty())
     result.failures.push_back(std::move(failure));
   std::vector<std::filesystem::path> files;
   for (const auto& one : result.revoked) {
@@ -64,9 +64,9 @@ int revoke_certificates(const certs_options& o) {
     return 0;
   }
   const auto directory = status::shell_word(o.directory.string());
-  std::cout << "\nThe revocation list is " << (o.directory / setup::revocation_file).string()
+  std::cout << "\nThe revocation list is " << (o.directory / deployment::revocation_file).string()
             << ". It has no effect until the nodes have it.\n";
-  if (std::filesystem::exists(o.directory / setup::members_file)) {
+  if (std::filesystem::exists(o.directory / deployment::members_file)) {
     std::cout << "Run `troupe deploy --dir=" << directory << "`, which installs the list on the nodes.\n"
               << "It also replaces a revoked certificate of a node, of admin or of app. For any other client,\n"
               << "`troupe certs --dir=" << directory << " NAME` issues a certificate with a new key.\n";
@@ -79,43 +79,45 @@ int revoke_certificates(const certs_options& o) {
 }
 
 bool is_for_server(const std::filesystem::path& file) {
-  const auto certificates = setup::parsed_certificates(setup::content_if_present(file));
+  const auto certificates = deployment::parsed_certificates(deployment::content_if_present(file));
   return !certificates.empty() && (X509_get_extended_key_usage(certificates.front().get()) & XKU_SSL_SERVER) != 0;
 }
 
 /// Only a directory of `troupe init` shows which names are those of nodes. Elsewhere the former certificate may be a node's, and
 /// that node would load a renewal without `serverAuth` at once.
-setup::usage usage_of(const certs_options& o, const std::string& name) {
-  if (o.is_for_servers) return setup::usage::client_and_server;
-  if (std::filesystem::exists(o.directory / setup::members_file))
-    return setup::lists_member(o.directory, name) ? setup::usage::client_and_server : setup::usage::client;
+deployment::usage usage_of(const certs_options& o, const std::string& name) {
+  if (o.is_for_servers) return deployment::usage::client_and_server;
+  if (std::filesystem::exists(o.directory / deployment::members_file))
+    return deployment::lists_member(o.directory, name) ? deployment::usage::client_and_server
+                                                       : deployment::usage::client;
   const auto file = o.directory / (name + ".pem");
-  if (!is_for_server(file)) return setup::usage::client;
+  if (!is_for_server(file)) return deployment::usage::client;
   complain(std::format("{} can still act as a server. If it is a client's, delete it, and run this command again",
                        file.string()));
-  return setup::usage::client_and_server;
+  return deployment::usage::client_and_server;
 }
 
 int certs_command(const certs_options& o) {
   if (o.revokes) return revoke_certificates(o);
-  for (const auto& argument : o.names) check_names(setup::names_in_argument(argument));
-  setup::check_days("certs", o.days);
-  setup::ensure_directory(o.directory, setup::private_directory_mode);
+  for (const auto& argument : o.names) check_names(deployment::names_in_argument(argument));
+  deployment::check_days("certs", o.days);
+  deployment::ensure_directory(o.directory, deployment::private_directory_mode);
   const bool had_ca = std::filesystem::exists(o.directory / "ca.pem");
-  const auto ca = setup::read_or_create_ca(o.directory);
+  const auto ca = deployment::read_or_create_ca(o.directory);
   // Scripts read the paths on stdout.
   if (!had_ca)
     complain("created a new CA in " + o.directory.string() +
              ". No existing node trusts it; for an existing ensemble, give the --dir that has its CA" +
              (o.is_for_servers ? "" : ". The certificate of a node needs --server-auth"));
-  setup::check_ca(ca, o.days);
-  const auto record_on_machines = setup::recorder_on_machines(o.directory);
+  deployment::check_ca(ca, o.days);
+  const auto record_on_machines = deployment::recorder_on_machines(o.directory);
   for (const auto& argument : o.names) {
-    const auto names = setup::names_in_argument(argument);
+    const auto names = deployment::names_in_argument(argument);
     const auto file = o.directory / (names.front() + ".pem");
-    setup::write_certificate(file, ca, names, o.days, setup::existing_key::replace, usage_of(o, names.front()),
-                             record_on_machines);
+    deployment::write_certificate(file, ca, names, o.days, deployment::existing_key::replace,
+                                  usage_of(o, names.front()), record_on_machines);
     std::cout << file.string() << "\n";
+    if (const auto note = deployment::unused_certificate(o.directory, names.front()); !note.empty()) complain(note);
   }
   std::cout << (o.directory / "ca.pem").string() << "\n" << std::flush;
   return 0;

@@ -8,16 +8,16 @@
 #include "cluster/status/commands.hpp"
 #include "server/config/secret_files.hpp"
 #include "tools/commands/commands.hpp"
-#include "tools/commands/node/ensemble_directory.hpp"
-#include "tools/commands/setup/adopt_command.hpp"
-#include "tools/commands/setup/ca_rotation.hpp"
-#include "tools/commands/setup/certificates.hpp"
-#include "tools/commands/setup/files.hpp"
-#include "tools/commands/setup/init_directory.hpp"
-#include "tools/commands/setup/node_files.hpp"
-#include "tools/commands/setup/secured_ensemble.hpp"
+#include "tools/common/held_lock.hpp"
+#include "tools/deployment/certificates/ca_rotation.hpp"
+#include "tools/deployment/certificates/certificates.hpp"
+#include "tools/deployment/certificates/secured_ensemble.hpp"
+#include "tools/deployment/directory/init_directory.hpp"
+#include "tools/deployment/directory/node_files.hpp"
+#include "tools/deployment/files.hpp"
+#include "tools/deployment/remote/adopt_run.hpp"
 
-namespace troupe::tools::setup {
+namespace troupe::tools::deployment {
 
 namespace {
 
@@ -32,12 +32,11 @@ struct init_options {
 void print_machines(std::ostream& out, const std::filesystem::path& directory, const init_plan& plan) {
   const auto name = [](const machine& one) { return one.host + (one.is_new ? " (new)" : ""); };
   out << "\nThe machines are " << joined(plan.machines, ", ", name) << ". To drop one, delete its line in "
-      << (directory / members_file).string() << ".\n"
-      << "If that node has already run, first remove it with `troupe member remove`.\n";
+      << (directory / members_file).string() << ".\n";
 }
 
 std::string validity_text(const init_plan& plan, std::optional<int> days) {
-  if (!plan.uses_ca) return "No setting needs a certificate.\n";
+  if (!plan.uses_ca) return "No setting names node.pem, so no certificate was issued.\n";
   if (!days) return "The certificates stay as they are.\n";
   if (*days < 0) return "No certificate is valid, because the CA has expired.\n";
   return "All certificates are valid for " + std::to_string(*days) + (*days == 1 ? " day" : " days") + " from now.\n";
@@ -56,8 +55,6 @@ void print_instructions(std::ostream& out, const init_options& options, const in
                       ", and the user troupe must be able to write there.\n"
                       "That user needs the same numeric id on all machines; compare `id -u troupe`.\n"
                 : "Each machine needs credentials for " + *repository + ", such as AWS keys in /etc/default/troupe.\n");
-    out << "Unless that repository exists, create it first: troupe backup init --repository="
-        << status::shell_word(*repository) << "\n";
   }
   if (!plan.is_first_run) print_machines(out, directory, plan);
   out << "\nInstall Troupe's package on each machine. Then check and change one machine at a time:\n\n"
@@ -76,7 +73,7 @@ int init_command(const init_options& options) {
   const auto& directory = options.request.directory;
   if (options.days) check_days("init", *options.days);
   if (directory.empty()) throw usage_error("init: --dir is empty; name the directory for the files");
-  if (options.adopts) return adopt_command(directory, options.request.hosts);
+  if (options.adopts) return run_adopt(directory, options.request.hosts);
   // An invalid request must not leave a directory behind.
   if (plan_in_directory(options.request).is_first_run && !options.rotation_step.empty())
     throw usage_error("--rotate-ca: " + directory.string() + " has no ensemble yet; give the --dir of your ensemble");
@@ -109,12 +106,12 @@ int init_command(const init_options& options) {
 
 }  // namespace
 
-}  // namespace troupe::tools::setup
+}  // namespace troupe::tools::deployment
 
 namespace troupe::tools {
 
 run_command add_init(CLI::App& app) {
-  auto options = std::make_shared<setup::init_options>();
+  auto options = std::make_shared<deployment::init_options>();
   auto& request = options->request;
   auto* command = app.add_subcommand(
       "init",
@@ -148,7 +145,7 @@ run_command add_init(CLI::App& app) {
                    "host names or IP addresses by which clients and nodes reach the machines;\n"
                    "HOST=NAME,NAME adds further names to a machine's certificate")
       ->type_name("HOST");
-  return [options] { return setup::init_command(*options); };
+  return [options] { return deployment::init_command(*options); };
 }
 
 }  // namespace troupe::tools
