@@ -86,6 +86,11 @@ void script::request_members(const node_list& voters) {
   if (!nodes_.reconfigure(wanted)) throw std::logic_error("request_members needs a leader");
 }
 
+void script::request_feature_level() {
+  announce("raise-feature-level");
+  if (!nodes_.ask_leader(zk::op::raise_level, {})) throw std::logic_error("request_feature_level needs a leader");
+}
+
 void script::transfer_leadership(node_id id) {
   std::string body;
   jute::writer(body).i32(id);

@@ -52,7 +52,7 @@ bool script::are_in_sync(const node_list& ids) {
     const auto& one = at(id);
     if (one.role == commit::role::looking || one.epoch != leading.epoch || one.lineage != leading.lineage) return false;
     const auto& tree = one.processor->database();
-    return tree.zxid() == leading.zab->last_logged() && tree.level() == known_level;
+    return tree.zxid() == leading.zab->last_logged() && (tree.level() == known_level || world_.set.upgrade != 0);
   });
 }
 

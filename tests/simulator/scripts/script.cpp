@@ -32,6 +32,7 @@ options options_of(const script_setup& setup, std::uint64_t seed) {
   result.spares = script_machines - setup.voters;
   // The script is the operator, so there are spare machines, and empty nodes wait before they bootstrap.
   result.operate = 1;
+  result.upgrade = setup.is_upgraded ? 100 : 0;
   result.trace = std::getenv("TROUPE_SCRIPT_TRACE") != nullptr;
   return result;
 }

@@ -33,6 +33,7 @@ struct node_list : std::vector<node_id> {
 struct script_setup {
   int voters = 3;
   bool members_from_file = false;  ///< as with a zoo.cfg that does not enable reconfig
+  bool is_upgraded = false;        ///< each node runs its `installed_release`, and the feature level may be low
 };
 
 class script {
@@ -105,6 +106,8 @@ class script {
   void remove_members(const node_list&);
   void record_address(node_id);  ///< `troupe member address`, with the node's present address
   void transfer_leadership(node_id);
+  /// Sends `troupe raise-feature-level` once, and does not wait for its outcome.
+  void request_feature_level();
   /// Unlike the others, this sends one `reconfig` with these voters as the only members, and does not wait for its outcome.
   void request_members(const node_list& voters);
 
