@@ -9,6 +9,7 @@
 #include <type_traits>
 
 #include "actors/extension/refusal.hpp"
+#include "cluster/extension/exact_json.hpp"
 #include "cluster/extension/typed_codec.hpp"
 #include "schema/declared_request.hpp"
 #include "schema/request_tag.hpp"
@@ -43,19 +44,7 @@ class questions {
 
   /// Throws extension::request_failed for a question that is malformed or unknown, and what the handler throws.
   std::string answer(const asked& from) const {
-    std::string_view message = from.bytes;
-    const auto tag = take_request_tag(message);
-    if (tag.request == 0) return answer_json(from);
-    for (const auto& known : known_) {
-      if (known.tag.request != tag.request || known.tag.reply != tag.reply || known.tag.version != tag.version)
-        continue;
-      auto bytes = known.run(from, {.binary = message});
-      append_struct_id(bytes, tag.reply);
-      return bytes;
-    }
-    throw failure(zk::err::unimplemented,
-                  "the actor has no question of version " + std::to_string(tag.version) +
-                      " with the caller's structs: build the caller and the plug-in from the same schema");
+    return answer_exact({from.session, from.who, extension::exact_json(from.bytes)});
   }
 
   /// The handler of `asked` in a CAF behavior.
@@ -64,6 +53,8 @@ class questions {
   }
 
  private:
+  friend class view;
+
   struct encoded {
     std::string_view binary{};
     std::optional<capnp::JsonValue::Reader> json{};
@@ -83,6 +74,23 @@ class questions {
         throw std::invalid_argument("the question '" + added.versioned_name() + "' has two handlers");
     known_.push_back(std::move(added));
     return *this;
+  }
+
+  /// For a question that has passed exact_json.
+  std::string answer_exact(const asked& from) const {
+    std::string_view message = from.bytes;
+    const auto tag = take_request_tag(message);
+    if (tag.request == 0) return answer_json(from);
+    for (const auto& known : known_) {
+      if (known.tag.request != tag.request || known.tag.reply != tag.reply || known.tag.version != tag.version)
+        continue;
+      auto bytes = known.run(from, {.binary = message});
+      append_struct_id(bytes, tag.reply);
+      return bytes;
+    }
+    throw failure(zk::err::unimplemented,
+                  "the actor has no question of version " + std::to_string(tag.version) +
+                      " with the caller's structs: build the caller and the plug-in from the same schema");
   }
 
   std::string answer_json(const asked& from) const {

@@ -19,7 +19,9 @@ class view : public abstract_view {
 
   std::string subtree() const final { return subtree_; }
   /// Answers the typed questions of `on`. A view with another format overrides it.
-  std::string answer(const asked& question) override { return questions_.answer(question); }
+  std::string answer(const asked& question) override { return questions_.answer_exact(question); }
+  /// If so, the node passes each question through exact_json.hpp.
+  bool has_typed_questions() const { return !questions_.known_.empty(); }
 
  protected:
   /// For the constructor. The handler is as for questions::on.

@@ -10,6 +10,7 @@
 #include <capnp/serialize.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -28,7 +29,10 @@ class typed_message {
 
  protected:
   std::string bytes(std::uint16_t version) const {
-    return tagged_request(*message_, {capnp::typeId<Request>(), capnp::typeId<Reply>(), version});
+    // A builder keeps the room of each text or list that was replaced. A copy has only the present values.
+    capnp::MallocMessageBuilder compact;
+    compact.setRoot(root_.asReader());
+    return tagged_request(compact, {capnp::typeId<Request>(), capnp::typeId<Reply>(), version});
   }
 
  private:
@@ -86,7 +90,8 @@ class typed_reply {
   struct message {
     explicit message(const std::string& bytes) : words(aligned_copy(bytes)) {}
     kj::Array<capnp::word> words;
-    capnp::FlatArrayMessageReader reader{words};
+    // Each call of a getter counts against the traversal limit, and a client trusts its nodes.
+    capnp::FlatArrayMessageReader reader{words, {.traversalLimitInWords = INT64_MAX}};
     typename Reply::Reader root = reader.template getRoot<Reply>();
   };
 

@@ -3,6 +3,9 @@
 #include <type_traits>
 #include <utility>
 
+#include "cluster/extension/declares_schema.hpp"
+#include "cluster/extension/exact_json.hpp"
+#include "cluster/extension/form.hpp"
 #include "cluster/extension/forwarding_context.hpp"
 #include "schema/actor_error.hpp"
 
@@ -80,7 +83,9 @@ outcome perform(request_type& type, const limits& bounds, std::string_view reque
   if (request.size() > bounds.request_bytes)
     return {err::quota_exceeded, too_much("request", request.size(), bounds.request_bytes)};
   try {
-    auto reply = type.handle(request, context);
+    // The format of any other type is its own, so it gets the bytes as they were sent.
+    const bool is_typed_json = is_text(request) && dynamic_cast<const declares_schema*>(&type) != nullptr;
+    auto reply = is_typed_json ? type.handle(exact_json(request), context) : type.handle(request, context);
     if (reply.size() > bounds.reply_bytes)
       return {err::quota_exceeded, too_much("reply", reply.size(), bounds.reply_bytes)};
     return {err::ok, std::move(reply)};

@@ -2,7 +2,7 @@
 /// Reads a request and writes its reply, as Cap'n Proto structs: for request types, and for the questions of custom actors.
 ///
 /// JSON is Cap'n Proto's own (capnp/compat/json.h): 64-bit numbers may be written as text and come back as text, Data is best
-/// annotated with $Json.base64, and unknown fields are refused.
+/// annotated with $Json.base64, and unknown fields are refused. A request must have passed exact_json.hpp.
 
 #include <capnp/compat/json.h>
 #include <capnp/message.h>
@@ -59,12 +59,15 @@ class typed_codec {
     auto words = kj::heapArray<capnp::word>(request.size() / sizeof(capnp::word));  // aligned, as it must be
     std::copy_n(request.data(), words.asChars().size(), words.asChars().begin());
     capnp::ReaderOptions options;
-    // Enough to read each byte some times; a message that points to the same bytes again and again ends here.
+    // A message that points to the same bytes again and again ends here.
     options.traversalLimitInWords = 1024 + 8 * words.size();
     options.nestingLimit = max_request_depth;
     capnp::FlatArrayMessageReader in(words, options);
+    // Each call of a getter would count against that limit, so the handler reads a copy.
+    capnp::MallocMessageBuilder checked(static_cast<unsigned>(words.size()));
+    checked.setRoot(in.getRoot<Request>());
     capnp::MallocMessageBuilder out;
-    handle(in.getRoot<Request>(), out.initRoot<Reply>());
+    handle(checked.getRoot<Request>().asReader(), out.initRoot<Reply>());
     const auto flat = capnp::messageToFlatArray(out);
     return {flat.asChars().begin(), flat.asChars().size()};
   } catch (const kj::Exception& error) {
