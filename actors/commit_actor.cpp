@@ -8,7 +8,6 @@
 #include "base/hex.hpp"
 #include "cluster/commit/ask_by_create.hpp"
 #include "cluster/members/member_lines.hpp"
-#include "cluster/tree/path.hpp"
 
 namespace troupe::actors {
 
@@ -25,13 +24,6 @@ std::function<bool()> in_one_piece(const F& handle) {
 std::uint64_t estimated_tree_bytes(const tree::database& db) {
   constexpr std::uint64_t bytes_per_znode = 128;  // besides its path and data
   return db.data_size() + bytes_per_znode * db.node_count();
-}
-
-/// A client may ask a view if it may read the top znode. While that is missing, its nearest ancestor decides.
-msg::subtree_access check_access(const tree::database& db, const msg::subtree_wanted& wanted) {
-  std::string_view path = wanted.top;
-  while (db.find(path) == nullptr) path = tree::parent_of(path);
-  return {wanted.attempt, tree::allowed(db.acl_of(*db.find(path)), zk::perm::read, *wanted.access_of)};
 }
 
 }  // namespace
@@ -106,7 +98,6 @@ caf::behavior commit_actor::make_behavior() {
       [this](boxed<msg::subtree_wanted>& m) {
         in_order([this, m] {
           with_tree([this, m] {
-            if (m->access_of) return m->reply_to.send(check_access(processor_.database(), *m));
             m->reply_to.send(subtree_copies_.next_part(processor_.database(), *m, settings_.step_work / 2 + 1));
           });
         });

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "schema/expiring.hpp"
-#include "schema/flat_message.hpp"
-#include "schema/records.capnp.h"
+#include "actors/extension/feed_change.hpp"
+#include "actors/extension/feed_records.hpp"
 
 namespace troupe::actors {
 
@@ -12,39 +11,8 @@ feed::transaction told(zxid_t zxid, const shared_bytes& payload) {
   wire::flat_message m(payload);
   auto t = m.get<wire::Transaction>();
   feed::transaction out{zxid, t.getTimeMs(), t.getSession(), {}};
-  auto text = [](auto v) { return std::string(wire::view(v)); };
-  using kind = feed::change::kind;
-  for (auto c : t.getChanges()) {
-    feed::change to;
-    switch (c.which()) {
-      case wire::Change::CREATE: {
-        auto n = c.getCreate();
-        to.what = kind::created, to.data = text(n.getData()), to.ephemeral_owner = shown_owner(n.getEphemeralOwner());
-        break;
-      }
-      case wire::Change::DELETE:
-        to.what = kind::deleted;
-        break;
-      case wire::Change::SET_DATA:
-        to.what = kind::data_changed, to.data = text(c.getSetData().getData());
-        to.version = c.getSetData().getVersion();
-        break;
-      case wire::Change::SET_ACL:
-        to.what = kind::acl_changed, to.version = c.getSetAcl().getVersion();
-        break;
-      case wire::Change::OPEN_SESSION:
-        to.what = kind::session_opened, to.session = c.getOpenSession().getSession();
-        to.timeout_ms = c.getOpenSession().getTimeoutMs();
-        break;
-      case wire::Change::CLOSE_SESSION:
-        to.what = kind::session_closed, to.session = c.getCloseSession();
-        break;
-      default:  // a check changes nothing
-        continue;
-    }
-    to.path = text(c.getPath());
-    out.changes.push_back(std::move(to));
-  }
+  for (const auto logged : t.getChanges())
+    if (auto change = feed_change_of(logged)) out.changes.push_back(std::move(*change));
   return out;
 }
 
@@ -61,18 +29,8 @@ caf::behavior feed_actor::make_behavior() {
                    waiting_.end());
   });
   return {
-      [this](const feed::next& n) -> caf::result<feed::batch> {
-        auto who = caf::actor_cast<caf::actor_addr>(current_sender());  // the promise takes it away
-        auto promise = make_response_promise<feed::batch>();
-        if (waiting_.size() >= max_feed_requests) {
-          promise.deliver(caf::make_error(caf::sec::runtime_error, "too many requests wait for the feed"));
-          return promise;
-        }
-        if (who && known_.insert(who).second) monitor(who);
-        waiting_.push_back({{n.after, std::max<std::size_t>(n.max, 1)}, promise, who});
-        serve();
-        return promise;
-      },
+      [this](const feed::next& next) { return add_request(next, false); },
+      [this](const msg::feed_records_wanted& wanted) { return add_request({wanted.after}, true); },
       unbox(
           [this](boxed<msg::committed>& m) {
             asked_commit_.reset();
@@ -81,6 +39,19 @@ caf::behavior feed_actor::make_behavior() {
           },
           [this](boxed<msg::past_records>& m) { on_past_records(*m); }),
   };
+}
+
+caf::response_promise feed_actor::add_request(const feed::next& next, bool wants_records) {
+  auto who = caf::actor_cast<caf::actor_addr>(current_sender());  // the promise takes it away
+  auto promise = make_response_promise();
+  if (waiting_.size() >= max_feed_requests) {
+    promise.deliver(caf::make_error(caf::sec::runtime_error, "too many requests wait for the feed"));
+    return promise;
+  }
+  if (who && known_.insert(who).second) monitor(who);
+  waiting_.push_back({{next.after, std::max<std::size_t>(next.max, 1)}, promise, who, wants_records});
+  serve();
+  return promise;
 }
 
 /// Who asked holds us, and we hold who asked: neither would ever go.
@@ -125,8 +96,12 @@ void feed_actor::on_past_records(msg::past_records& h) {
     out.too_old = true, out.first = h.what.upto;
   }
   if (h.records.size() > r.what.max) h.records.resize(r.what.max);
-  for (auto& record : h.records) out.list.push_back(told(record.zxid, record.payload));
-  r.promise.deliver(std::move(out));
+  if (r.wants_records) {
+    r.promise.deliver(msg::feed_records{std::move(h.records), out.too_old});
+  } else {
+    for (auto& record : h.records) out.list.push_back(told(record.zxid, record.payload));
+    r.promise.deliver(std::move(out));
+  }
   serve();
 }
 

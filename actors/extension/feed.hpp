@@ -25,19 +25,22 @@ struct feed_recipients {
 
 class feed_actor : public isolated_actor<feed_inbox, feed_recipients> {
  public:
-  /// It runs on CAF's workers. Besides its inbox it answers feed::next, from custom actors, with a feed::batch.
+  /// It runs on CAF's workers. Besides its inbox it answers feed::next, from custom actors, with a feed::batch, and the
+  /// requests of views (feed_records.hpp).
   feed_actor(caf::actor_config&, std::size_t chunk_bytes);
   caf::behavior make_behavior() override;
   void on_exit() override;
 
  private:
+  caf::response_promise add_request(const feed::next&, bool wants_records);
   void serve();
   void on_past_records(msg::past_records&);
 
   struct request {
     feed::next what;
-    caf::typed_response_promise<feed::batch> promise;
+    caf::response_promise promise;
     caf::actor_addr who;
+    bool wants_records = false;
   };
   const std::size_t chunk_bytes_;
   std::deque<request> waiting_;

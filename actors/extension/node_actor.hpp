@@ -16,7 +16,7 @@
 /// With the option `leader-only = true`, the actor starts when its node becomes the leader, and gets an exit message when the node
 /// stops leading.
 ///
-/// Actor clients may ask it (client.capnp, Ask), if it says so: it gets `asked` and responds with `answered`, or with an
+/// If it says so, superusers and the identities of its option `callers` may ask it: it gets `asked` and responds with `answered`, or with an
 /// error, whose text the client gets. Once it has sent a `feed::next`, a question waits until it asks for what follows all that the
 /// caller has seen. An actor that derives its state from the tree is easier to write as a view (view.hpp).
 
@@ -51,7 +51,7 @@ struct change {
   kind what = kind::created;
   std::string path, data;          ///< data: created, data_changed
   std::int32_t version = 0;        ///< after it: of the data; acl_changed: of the ACL
-  session_id ephemeral_owner = 0;  ///< created
+  session_id ephemeral_owner = 0;  ///< created; a view gets it with every change
   session_id session = 0;          ///< session_opened, session_closed
   std::int32_t timeout_ms = 0;     ///< session_opened
 };

@@ -55,6 +55,12 @@ std::optional<client::options> client_options_of(const std::filesystem::path& di
 
 }  // namespace
 
+std::map<std::string, std::string> option_texts(const named_actor_config& actor) {
+  std::map<std::string, std::string> texts;
+  for (const auto& [key, value] : actor.options) texts[key] = value.text;
+  return texts;
+}
+
 bool is_leader_only(const named_actor_config& actor) { return option_text(actor, "leader-only") == "true"; }
 
 bool has_client(const named_actor_config& actor) { return !option_text(actor, "client-identity").empty(); }
@@ -62,7 +68,8 @@ bool has_client(const named_actor_config& actor) { return !option_text(actor, "c
 node_actor_options read_node_actor_options(const std::filesystem::path& directory, const named_actor_config& actor) {
   try {
     return {flag_of(actor, "leader-only"), client_options_of(directory, actor),
-            x509_subject_of(option_text(actor, "client-identity")), flag_of(actor, "ask-by-create")};
+            x509_subject_of(option_text(actor, "client-identity")), flag_of(actor, "ask-by-create"),
+            actor_callers(option_texts(actor))};
   } catch (const std::runtime_error& e) {
     throw std::runtime_error("actors: '" + actor.name + "': " + e.what());
   }

@@ -43,7 +43,7 @@ node_actors::node_actors(caf::actor_config& cfg, const feed_inbox& feed, const n
     a.make = types.find(c.type);
     if (!a.make) throw std::logic_error("unknown actor type '" + c.type + "'");
     a.setup.name = c.name, a.setup.node = settings_.self, a.setup.directory = settings_.directory;
-    for (auto& [key, value] : c.options) a.setup.options[key] = value.text;
+    a.setup.options = option_texts(c);
     a.make_view = types.find_view(c.type);
     a.options = read_node_actor_options(settings_.directory, c);
     publish(a);
@@ -134,10 +134,7 @@ void node_actors::on_down(one& a, const caf::error& reason) {
   close_client(a);
   end_life(a);
   publish(a);
-  for (const auto& held : std::exchange(a.waiting, {})) {
-    --a.questions;
-    settle(held.question.id, zk::err::system_error, not_there(a.setup.name));
-  }
+  while (!a.waiting.empty()) settle(take_question(a).question.id, zk::err::system_error, not_there(a.setup.name));
   if (std::exchange(a.stopping, false)) return spawn_one(a.setup.name);  // The node may lead again by now.
   if (client::code_of(reason) != 0) return ended(a, client::failure_of(reason).what());
   if (reason && reason != caf::exit_reason::normal) return ended(a, home_system().render(reason));
@@ -251,7 +248,9 @@ void node_actors::settle(std::uint64_t id, zk::err e, std::string body) {
 
 void node_actors::ask(commit::question& q) {
   const bool came_as_create = q.actor.starts_with(commit::ask_root);
+  const std::string chroot(commit::chroot_in(q.actor));
   q.actor = commit::actor_name_in(q.actor);
+  if (!q.creds) q.creds = std::make_shared<const tree::credentials>();
   auto it = actors_.find(q.actor);
   // One that may not be asked looks as one that is not there.
   if (it == actors_.end() || (it->second.handle && !it->second.may_be_asked))
@@ -260,24 +259,43 @@ void node_actors::ask(commit::question& q) {
   // Its author may rely on a closed actor port, whereas every client can send a create.
   if (came_as_create && a.make_view == nullptr && !a.options.ask_by_create)
     return settle(q.id, zk::err::no_node, "actor '" + q.actor + "' lacks the option ask-by-create = true");
+  if (!admit(a, q, chroot)) return;
   if (shuts_down_) return;  // The client is about to lose its connection, as with any request to a node that stops.
   if (!may_run(a))
     return settle(q.id, zk::err::no_node, "actor '" + q.actor + "' runs only on the leader; retry after the election");
   if (!a.handle) return settle(q.id, zk::err::system_error, not_there(q.actor));
-  if (a.questions >= settings_.max_questions)
+  if (a.waiting_bytes >= settings_.max_waiting_bytes)
     return settle(q.id, zk::err::quota_exceeded, "too many requests to actor '" + q.actor + "' wait for an answer");
-  ++a.questions;
   a.waiting.push_back({std::move(q), node_zxid_, clock::now() + settings_.answer_time});
+  a.waiting_bytes += a.waiting.back().bytes();
   release_questions(a);
   if (!a.waiting.empty()) schedule_tick();
 }
 
+/// A view checks the access itself, because that depends on the ACLs of its state.
+bool node_actors::admit(const one& a, const commit::question& q, std::string_view chroot) try {
+  if (a.make_view != nullptr)
+    a.options.callers.require_chroot(a.setup.name, chroot);
+  else
+    a.options.callers.require_caller(a.setup.name, *q.creds);
+  return true;
+} catch (const extension::request_failed& why) {
+  auto refused = extension::outcome_of(why);
+  settle(q.id, refused.error, std::move(refused.text));
+  return false;
+}
+
+node_actors::waiting_question node_actors::take_question(one& a) {
+  a.waiting_bytes -= a.waiting.front().bytes();
+  auto first = std::move(a.waiting.front());
+  a.waiting.pop_front();
+  return first;
+}
+
 void node_actors::release_questions(one& a) {
-  if (!a.has_started) return;
-  while (!a.waiting.empty() && (!a.position || *a.position >= a.waiting.front().awaited)) {
-    send_question(a, std::move(a.waiting.front()));
-    a.waiting.pop_front();
-  }
+  while (a.has_started && !a.waiting.empty() && a.sent_questions < settings_.max_sent_questions &&
+         (!a.position || *a.position >= a.waiting.front().awaited))
+    send_question(a, take_question(a));
 }
 
 void node_actors::schedule_tick() {
@@ -299,14 +317,15 @@ void node_actors::on_tick() {
 }
 
 void node_actors::expire_questions(one& a, clock::time_point now) {
-  for (; !a.waiting.empty() && a.waiting.front().deadline <= now; a.waiting.pop_front()) {
-    const auto& held = a.waiting.front();
-    const auto cause =
-        !a.has_started || *a.position == before_first_state
-            ? std::string("it is still starting")
-            : fmt::format("it has handled the transactions up to {:#x}, but the caller may have seen {:#x}",
+  while (!a.waiting.empty() && a.waiting.front().deadline <= now) {
+    const auto held = take_question(a);
+    std::string cause = "it is busy with earlier questions";
+    if (!a.has_started || a.position == before_first_state) {
+      cause = "it is still starting";
+    } else if (a.position && *a.position < held.awaited) {
+      cause = fmt::format("it has handled the transactions up to {:#x}, but the caller may have seen {:#x}",
                           *a.position, held.awaited);
-    --a.questions;
+    }
     settle(held.question.id, zk::err::request_timeout,
            fmt::format("actor '{}' did not answer in time: {}; ask again later", a.setup.name, cause));
   }
@@ -317,14 +336,17 @@ void node_actors::send_question(one& a, waiting_question held) {
   auto& q = held.question;
   const auto time_left = std::max(std::chrono::ceil<std::chrono::milliseconds>(held.deadline - clock::now()),
                                   std::chrono::milliseconds(1));
+  ++a.sent_questions;
   request(a.handle, time_left, asked{q.session, std::move(q.creds), std::move(q.message)})
       .then(
           [this, &a, id = q.id](answered& r) {
-            --a.questions;
+            --a.sent_questions;
+            release_questions(a);
             settle(id, zk::err::ok, std::move(r.bytes));
           },
           [this, &a, id = q.id](const caf::error& e) {
-            --a.questions;
+            --a.sent_questions;
+            release_questions(a);
             auto& name = a.setup.name;
             if (auto refused = refused_outcome(e))
               settle(id, refused->error, std::move(refused->text));

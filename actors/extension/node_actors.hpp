@@ -28,8 +28,10 @@ struct node_actors_settings {
   std::chrono::milliseconds first_pause{100}, longest_pause{30'000};  ///< before an actor is spawned again
   std::chrono::milliseconds healthy{60'000};  ///< who lived so long begins with the first pause again
   std::chrono::milliseconds answer_time{
-      10'000};                      ///< includes the wait for the transactions; a view that takes longer is lagging
-  std::size_t max_questions = 256;  ///< that one actor has not answered
+      10'000};  ///< includes the wait for the transactions; a view that takes longer is lagging
+  std::size_t max_sent_questions = 256;  ///< that one actor has got and not answered; further ones wait
+  /// Of the questions that wait for one actor. Each connection adds only a few (cluster/commit/pipeline/request_router.cpp).
+  std::size_t max_waiting_bytes = std::size_t{64} << 20;
   extension_board* board = nullptr;
   /// Connects the client of an actor to this node, as client::socket_source does. The connection has the identity x509:`subject`,
   /// unless that is empty.
@@ -55,6 +57,8 @@ class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipie
     commit::question question;
     zxid_t awaited = 0;
     clock::time_point deadline;
+
+    std::size_t bytes() const { return sizeof(*this) + question.message.size(); }
   };
   struct one {
     node_actor_setup setup;
@@ -72,8 +76,9 @@ class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipie
     std::optional<zxid_t> position;  ///< The last transaction that it has handled. Nothing: it has not read the feed.
     lag_meter lag;
     std::deque<waiting_question> waiting;
-    std::size_t questions = 0;  ///< in `waiting`, or sent to the actor
-    std::size_t failures = 0;   ///< in a row, without a healthy life between them
+    std::size_t waiting_bytes = 0;
+    std::size_t sent_questions = 0;  ///< that have no answer or error yet
+    std::size_t failures = 0;        ///< in a row, without a healthy life between them
     std::chrono::milliseconds pause{0};
     clock::time_point since;
     clock::time_point healthy_at;  ///< when its next life will have lasted long enough to end a loop of failures
@@ -94,6 +99,9 @@ class node_actors : public isolated_actor<node_actors_inbox, node_actors_recipie
   void close_client(one&);
   void ended(one&, const std::string& why);
   void ask(commit::question&);
+  /// Settles the question and returns false if its client may not ask this actor.
+  bool admit(const one&, const commit::question&, std::string_view chroot);
+  static waiting_question take_question(one&);
   void release_questions(one&);
   void send_question(one&, waiting_question);
   void schedule_tick();

@@ -16,6 +16,7 @@ class subtree_copies {
     if (found == copies_.end()) return {.attempt = wanted.attempt, .is_lost = true};
     auto& copy = found->second;
     msg::subtree_part part{wanted.attempt, copy.zxid(), copy.take(db, work), copy.is_complete()};
+    if (!wanted.top.empty()) part.ancestors = tree::acls_above(db, wanted.top);
     if (part.is_last) copies_.erase(found);
     return part;
   }

@@ -1,8 +1,7 @@
 #pragma once
-/// How a view gets its first state from the commit actor, and learns whether a client may ask it.
+/// How a view gets its first state from the commit actor.
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -19,19 +18,14 @@ struct subtree_part {
   bool is_last = false;
   bool is_lost =
       false;  ///< The tree was replaced, or too much has changed since the last part. The view must begin again.
+  tree::acls_by_path ancestors{};  ///< only in the first part
 };
-/// Commit -> view, in the order of the requests.
-struct subtree_access {
-  std::uint64_t attempt = 0;
-  bool is_allowed = false;
-};
-/// View -> commit: asks for the next part, or for a client's access.
+/// View -> commit: asks for the next part.
 struct subtree_wanted {
   std::uint64_t life = 0;     ///< Identifies one start of one custom actor.
   std::uint64_t attempt = 0;  ///< Returned in the reply.
-  std::string top;            ///< In a request for a part: if it is not empty, a new copy begins.
-  io::inbox<subtree_part, subtree_access> reply_to;
-  std::shared_ptr<const tree::credentials> access_of{};  ///< Null in a request for a part.
+  std::string top;            ///< If it is not empty, a new copy begins.
+  io::inbox<subtree_part> reply_to;
 };
 /// Node actors -> commit: the view has ended.
 struct subtree_unwanted {

@@ -3,11 +3,12 @@
 #include <spdlog/spdlog.h>
 
 #include <deque>
-#include <stdexcept>
+#include <optional>
 
+#include "actors/extension/feed_records.hpp"
 #include "actors/extension/refusal.hpp"
+#include "actors/extension/view_replica.hpp"
 #include "base/net/io/event_based_actor.hpp"
-#include "cluster/tree/path.hpp"
 
 namespace troupe::actors {
 
@@ -32,12 +33,10 @@ class view_actor : public io::event_based_actor {
       }
     });
     send(this, caf::open_atom::value);  // The view's constructor may throw, so it runs in a handler.
-    return {[this](caf::open_atom) { begin(); },
-            unbox([this](boxed<msg::subtree_part>& part) { on_part(*part); },
-                  [this](boxed<msg::subtree_access>& access) { on_access(*access); }),
+    return {[this](caf::open_atom) { begin(); }, unbox([this](boxed<msg::subtree_part>& part) { on_part(*part); }),
             [this](const asked& question) {
               questions_.push_back({question, make_response_promise()});
-              if (!is_loading_) ask_for_access(question);
+              if (!is_loading_) answer_questions();
             }};
   }
   void on_exit() override {
@@ -62,12 +61,8 @@ class view_actor : public io::event_based_actor {
     backlog_.clear();
     backlog_bytes_ = 0;
     read_up_to_ = before_first_state;
-    view_.reset();  // Two states may not fit into the memory.
-    view_ = settings_.make(settings_.setup);
-    top_ = view_->subtree();
-    if (!tree::valid_path(top_))
-      throw std::invalid_argument("its subtree '" + top_ + "' is not a valid path; write it like /app/jobs");
-    ask_for_part(top_);
+    view_.emplace(settings_.make, settings_.setup);  // This frees the former state first.
+    ask_for_part(view_->top());
   }
 
   void begin_again(const char* reason) {
@@ -75,28 +70,17 @@ class view_actor : public io::event_based_actor {
     begin();
   }
 
-  auto own_inbox() { return io::inbox<msg::subtree_part, msg::subtree_access>(caf::actor_cast<caf::actor>(this)); }
-
   void ask_for_part(std::string top) {
-    settings_.commit.send(msg::subtree_wanted{settings_.life, attempt_, std::move(top), own_inbox()});
+    const io::inbox<msg::subtree_part> own_inbox(caf::actor_cast<caf::actor>(this));
+    settings_.commit.send(msg::subtree_wanted{settings_.life, attempt_, std::move(top), own_inbox});
   }
 
-  void ask_for_access(const asked& question) {
-    auto who = question.who ? question.who : std::make_shared<const tree::credentials>();
-    settings_.commit.send(msg::subtree_wanted{settings_.life, attempt_, top_, own_inbox(), std::move(who)});
-  }
-
-  void on_access(const msg::subtree_access& access) {
-    if (access.attempt != attempt_) return;
-    auto open = std::move(questions_.front());
-    questions_.pop_front();
-    if (!access.is_allowed) {
-      return open.promise.deliver(
-          refusal({zk::err::no_auth, "a question to view '" + settings_.setup.name + "' needs the permission READ on " +
-                                         top_ + ", or on its nearest ancestor while it does not exist"}));
+  void answer_questions() {
+    for (; !questions_.empty(); questions_.pop_front()) {
+      auto& open = questions_.front();
+      auto answer = answer_or_refuse([&] { return view_->answer(open.question); });
+      answer ? open.promise.deliver(std::move(*answer)) : open.promise.deliver(std::move(answer.error()));
     }
-    auto answer = answer_or_refuse([&] { return view_->answer(open.question); });
-    answer ? open.promise.deliver(std::move(*answer)) : open.promise.deliver(std::move(answer.error()));
   }
 
   void on_part(msg::subtree_part& part) {
@@ -106,59 +90,53 @@ class view_actor : public io::event_based_actor {
     if (read_up_to_ == before_first_state) read_up_to_ = part.zxid;
     // The log may be trimmed while a large state is loaded, so the feed is read from the first part on.
     read_feed();
-    for (auto& [path, data, stat] : part.znodes) {
-      view_->load({std::move(path), std::move(data), stat.version, stat.ephemeral_owner, stat.czxid, stat.mzxid,
-                   stat.ctime, stat.mtime});
-    }
+    view_->load_ancestors(part.ancestors);
+    for (auto& znode : part.znodes) view_->load(std::move(znode));
     if (!part.is_last) return;
     is_loading_ = false;
     apply_backlog();
-    for (const auto& one : questions_) ask_for_access(one.question);
+    answer_questions();
   }
 
   void read_feed() {
     if (is_reading_ || backlog_bytes_ > max_backlog_bytes) return;
     is_reading_ = true;
-    request(settings_.setup.feed, caf::infinite, feed::next{read_up_to_})
-        .then([this, attempt = attempt_](feed::batch& batch) {
+    request(settings_.setup.feed, caf::infinite, msg::feed_records_wanted{read_up_to_})
+        .then([this, attempt = attempt_](const msg::feed_records& batch) {
           if (attempt == attempt_) on_batch(batch);
         });
   }
 
-  void on_batch(feed::batch& batch) {
+  void on_batch(const msg::feed_records& batch) {
     is_reading_ = false;
     if (batch.too_old) return begin_again("the transaction log no longer has the transactions that it needs next");
-    for (auto& transaction : batch.list) {
-      read_up_to_ = transaction.zxid;
-      std::erase_if(transaction.changes,
-                    [this](const feed::change& one) { return !tree::is_in_subtree(one.path, top_); });
-      if (transaction.changes.empty()) continue;
-      backlog_bytes_ += sizeof(transaction) + transaction.changes.capacity() * sizeof(feed::change);
-      for (const auto& change : transaction.changes) backlog_bytes_ += change.path.size() + change.data.size();
-      backlog_.push_back(std::move(transaction));
+    for (const auto& record : batch.list) {
+      read_up_to_ = record.zxid;
+      if (!view_->is_changed_by(record)) continue;
+      backlog_bytes_ += sizeof(record) + record.payload.size();
+      // The payload may share its buffer with the records that are left out.
+      backlog_.push_back({record.zxid, shared_bytes::copy_of(record.payload.view())});
     }
     read_feed();
     if (!is_loading_) apply_backlog();
   }
 
   void apply_backlog() {
-    for (const auto& transaction : std::exchange(backlog_, {})) view_->apply(transaction);
+    for (const auto& record : std::exchange(backlog_, {})) view_->apply(record);
     backlog_bytes_ = 0;
     settings_.keeper.send(msg::actor_progress{settings_.life, read_up_to_});
     read_feed();
   }
 
   view_settings settings_;
-  std::unique_ptr<abstract_view> view_;
-  std::string top_;
+  std::optional<view_replica> view_;
   std::uint64_t attempt_ = 0;  ///< Tells the answers for this view from those for an earlier one.
   bool is_loading_ = true;
   bool is_reading_ = false;  ///< A request to the feed is in flight.
   zxid_t read_up_to_ = before_first_state;
-  std::vector<feed::transaction> backlog_;  ///< Read, but not applied yet.
+  log_records backlog_;  ///< Read, but not applied yet.
   std::size_t backlog_bytes_ = 0;
-  std::deque<open_question>
-      questions_;  ///< They wait for the end of the loading, and then for the check of their access.
+  std::deque<open_question> questions_;  ///< They wait for the end of the loading.
 };
 
 }  // namespace

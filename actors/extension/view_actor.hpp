@@ -1,6 +1,6 @@
 #pragma once
-/// Runs one view (abstract_view.hpp) on a thread of its own. It gets the first state from the commit actor in parts, and the later
-/// transactions from the feed. It reports its progress, and answers `asked` if the client may read the top znode.
+/// Runs one view (view_replica.hpp) on a thread of its own. It gets the first state from the commit actor in parts, and the later
+/// transactions from the feed. It reports its progress, and answers `asked`.
 ///
 /// If transactions are missing, it begins again with a new view. It exits with an error if the view throws outside `answer`.
 

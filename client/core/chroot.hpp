@@ -38,6 +38,7 @@ class chroot {
 
   /// Only the handler knows which bytes are paths. A node that cannot apply a chroot finds no type of this name, and changes nothing.
   void add_to(call& request) const { request.type += root_; }
+  void add_to(ask& request) const { request.actor += root_; }
 
   template <class Reply>
   void remove_from(Reply& value) const {

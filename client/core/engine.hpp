@@ -96,7 +96,8 @@ class engine final : outside {
   auto encoder_of(const Request& request) const {
     return [this, &request](jute::writer& out) {
       constexpr bool creates = std::is_same_v<Request, create> || std::is_same_v<Request, multi>;
-      const bool adds_root = root_ && (!std::is_same_v<Request, call> || settings().chroot_in_calls);
+      constexpr bool reaches_plugin = std::is_same_v<Request, call> || std::is_same_v<Request, ask>;
+      const bool adds_root = root_ && (!reaches_plugin || settings().chroot_in_calls);
       if (!adds_root && (!creates || settings().default_acl.empty())) return encode_translated(out, request);
       auto translated = request;
       if (adds_root) root_.add_to(translated);

@@ -22,7 +22,14 @@ inline bool is_ask_by_create(zk::op op, std::string_view body) {
   return (op == zk::op::create || op == zk::op::create2) && jute::reader(body).ustring().starts_with(ask_root);
 }
 
+/// An address is NAME or NAME/CHROOT, after `ask_root` if it came as a create. Returns nothing without a chroot.
+inline std::string_view chroot_in(std::string_view address) {
+  const auto slash = address.find('/', address.starts_with(ask_root) ? ask_root.size() : 0);
+  return slash == address.npos ? std::string_view() : address.substr(slash);
+}
+
 inline std::string actor_name_in(std::string_view address) {
+  address.remove_suffix(chroot_in(address).size());
   return std::string(address.starts_with(ask_root) ? address.substr(ask_root.size()) : address);
 }
 

@@ -20,6 +20,13 @@ bool is_in_subtree(std::string_view path, std::string_view top) {
   return path.starts_with(top) && (top == "/" || path.size() == top.size() || path[top.size()] == '/');
 }
 
+acls_by_path acls_above(const database& db, std::string_view top) {
+  acls_by_path acls;
+  for (auto path = parent_of(top); !path.empty(); path = parent_of(path))
+    if (const auto* node = db.find(path)) acls.emplace(path, db.acl_of(*node));
+  return acls;
+}
+
 subtree_copy::subtree_copy(const database& db, std::string top, std::size_t max_held_bytes)
     : top_(std::move(top)), zxid_(db.zxid()), max_held_bytes_(max_held_bytes), path_(top_) {
   const auto* node = db.find(top_);
@@ -37,7 +44,7 @@ void subtree_copy::hold(const database& db, std::string path, const znode& node)
   const auto data = db.data_of(node);
   count_work(work_of_copied_znode + work_of_bytes(path.size() + data.size()));
   held_bytes_ += sizeof(copied_znode) + path.size() + data.size();
-  held_.push_back({std::move(path), std::string(data), db.stat_of(node)});
+  held_.push_back({std::move(path), std::string(data), db.stat_of(node), db.acl_of(node)});
 }
 
 void subtree_copy::open(const znode& node) {
@@ -89,7 +96,7 @@ void subtree_copy::before_applying(const database& db, const log_records& record
     for (const auto change : message.get<wire::Transaction>().getChanges()) {
       count_work(1);
       const auto path = wire::view(change.getPath());
-      if (!(change.isDelete() || change.isSetData()) || !is_in_subtree(path, top_)) continue;
+      if (!(change.isDelete() || change.isSetData() || change.isSetAcl()) || !is_in_subtree(path, top_)) continue;
       if (const auto* node = find_original(db, path)) copy_before_change(db, *node);
       if (has_overflowed_) return;
       const auto* parent = change.isDelete() ? find_original(db, parent_of(path)) : nullptr;

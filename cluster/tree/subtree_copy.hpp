@@ -5,6 +5,7 @@
 /// copied first. So the copy holds only those znodes and one step's result, however large the subtree is.
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -22,8 +23,13 @@ bool is_in_subtree(std::string_view path, std::string_view top);
 struct copied_znode {
   std::string path;
   std::string data;
-  zk::stat stat;  ///< The fields about children and the ACL may be from a later zxid.
+  zk::stat stat;  ///< The fields about children may be from a later zxid.
+  acl_ref acl;
 };
+
+using acls_by_path = std::map<std::string, acl_ref>;
+/// Of the ancestors of `top` that exist.
+acls_by_path acls_above(const database&, std::string_view top);
 
 class subtree_copy {
  public:

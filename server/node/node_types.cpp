@@ -90,8 +90,11 @@ node_types open_node_types(const node_config& config) {
     if (!out.actors.find(a.type))
       throw std::runtime_error("actors: '" + a.name + "' is of type '" + a.type +
                                "', which is unknown; the known types are " + out.actors.names());
-  for (const auto& actor : config.actors)
-    read_node_actor_options(config.directory, actor);  // Fails before the node opens its data.
+  for (const auto& actor : config.actors) {
+    const auto options = read_node_actor_options(config.directory, actor);  // Fails before the node opens its data.
+    if (!options.callers.chroot().empty() && out.actors.find_view(actor.type) == nullptr)
+      throw std::runtime_error("actors: '" + actor.name + "' is not a view, so it cannot have callers-chroot");
+  }
   return out;
 }
 

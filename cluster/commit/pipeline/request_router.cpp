@@ -20,6 +20,8 @@ constexpr std::uint64_t turns_per_step = 16;
 constexpr std::uint64_t queued_reads_divisor = 4;
 /// Those behind all writes of one connection may take so many steps, because later transactions wait for them.
 constexpr std::uint64_t queued_reads_steps = 2;
+/// A question waits in its connection while so many requests are open there, so that a long pipeline does not use up its deadline.
+constexpr std::size_t max_requests_before_question = 64;
 
 bool is_request_of(zk::op op, std::string_view frame) {
   jute::reader in(frame);
@@ -45,12 +47,13 @@ bool would_overtake_read(const connection& client, std::string_view frame) {
 }
 
 /// An actor must have seen the earlier writes of the connection when it answers.
-bool would_overtake_write(connection& client, std::string_view frame) {
+bool delays_question(connection& client, std::string_view frame) {
   if (client.queue.empty()) return false;
   jute::reader in(frame);
   in.i32();  // xid
   const auto op = static_cast<zk::op>(in.i32());
   if (op != zk::op::ask && !is_ask_by_create(op, in.rest())) return false;
+  if (client.queue.size() >= max_requests_before_question) return true;
   // The writes before the last question have been answered.
   const auto first = std::max(client.queue.front_number(), client.end_of_questions);
   for (auto number = first; const auto* earlier = client.queue.find(number); ++number)
@@ -103,7 +106,7 @@ bool request_router::hold_read(connection& client, std::string_view frame, frame
   if (client.phase == connection::state::fresh) return hold_connect_request(client, frame);
   // The reply to the earlier request schedules the connection.
   if (would_overtake_read(client, frame) || would_overtake_refused_write(client, frame)) return true;
-  if (would_overtake_write(client, frame) || would_exceed_step(client, frame, budget_)) return true;
+  if (delays_question(client, frame) || would_exceed_step(client, frame, budget_)) return true;
   if (!client.queue.empty() && to_.reads.calls_plugin(client, frame)) return true;
   // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
   const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
