@@ -10,13 +10,14 @@ target_link_libraries(troupe_plugin INTERFACE PkgConfig::capnp)
 
 # For the unit tests of plug-ins: a handler's way through the leader, without the rest of a node.
 set(leader_sources commit/call_context commit/name_windows commit/overlay commit/overlay_reading commit/prepare_operation
-    commit/transaction_builder extension/executor extension/registry)
+    commit/transaction_builder extension/exact_json extension/executor extension/registry)
 list(TRANSFORM leader_sources REPLACE ".+" "cluster/\\0.cpp")
-troupe_add_folder(troupe_plugin_testing STATIC actors/testing PIC COLD)
+troupe_add_folder(troupe_plugin_testing STATIC actors/testing EXCLUDE memory_view PIC COLD)
 troupe_add_batch(troupe_plugin_testing ${leader_sources})
 target_link_libraries(troupe_plugin_testing PUBLIC troupe_plugin troupe_client_core PRIVATE troupe_tree)
-if(TARGET caf::core)  # It is an object file of its own, so only a test of a plug-in with actors needs CAF's library.
-  target_sources(troupe_plugin_testing PRIVATE extension/node_actor_setup.cpp)
+if(TARGET caf::core)  # These are outside the batch above, so only a test of a plug-in with actors needs CAF's library.
+  target_sources(troupe_plugin_testing PRIVATE testing/memory_view.cpp extension/actor_callers.cpp extension/node_actor_setup.cpp
+                 extension/subtree_access.cpp extension/view_replica.cpp)
   set_source_files_properties(extension/node_actor_setup.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   target_include_directories(troupe_plugin_testing SYSTEM PRIVATE $<TARGET_PROPERTY:caf::core,INTERFACE_INCLUDE_DIRECTORIES>)
 endif()

@@ -1,10 +1,11 @@
 #pragma once
-/// A tree in memory on which a unit test calls request types. The leader's own code runs the handlers, so ACLs, versions, sequence
+/// A tree in memory on which a unit test calls request types and asks views. A node's own code runs both, so ACLs, versions, sequence
 /// numbers, ephemerals, rollbacks and the limits of a type are those of a node. Only the time limit does not apply.
 ///
-/// Every member acts for the current session, which at first has no identities, and throws client::failure as a client does.
+/// Every member acts for the current session, which at first has only the identity ip:127.0.0.1, and throws client::failure as a client does.
 /// One thread at a time may use a tree.
 
+#include <map>
 #include <memory>
 
 #include "actors/extension/plugin_registry.hpp"
@@ -15,7 +16,7 @@ namespace troupe::testing {
 class memory_tree {
  public:
   memory_tree();
-  /// Adds the request types of a plug-in, and ignores its actors: `memory_tree tree(troupe_plugin)`.
+  /// Adds the request types and the types of views of a plug-in, and ignores its other actors: `memory_tree tree(troupe_plugin)`.
   explicit memory_tree(void (*plugin)(plugin_registry&));
   ~memory_tree();
 
@@ -25,6 +26,17 @@ class memory_tree {
   template <class Request, class Reply>
   client::typed_reply<Reply> call(const client::typed_call<Request, Reply>& typed) {
     return client::typed_reply<Reply>(call(typed.encoded()));
+  }
+
+  /// As an entry of the key `actors`: makes a view, and loads it from the present tree. It replaces a view of that name, as a restart of
+  /// the node would. Passes on what the view's constructor or `load` throws. The test must link to troupe::troupe.
+  void start_view(const std::string& name, const std::string& type, std::map<std::string, std::string> options = {});
+  /// Fails with SYSTEMERROR if the view has thrown in `apply` since its start.
+  client::reply ask(const std::string& actor, std::string message);
+  template <class Question>
+  client::typed_answer<typename Question::Reply> ask(const client::typed_ask<Question>& typed) {
+    auto question = typed.encoded();
+    return client::typed_answer<typename Question::Reply>(ask(question.actor, std::move(question.message)));
   }
 
   // These are the members of extension::request_context. Each is a transaction of its own.
@@ -41,9 +53,10 @@ class memory_tree {
 
   session_id session() const;
   /// The new session becomes the current one. An identity is as in an ACL, such as {"x509", "CN=app"}.
+  /// Unless one has the scheme ip, the session also gets ip:127.0.0.1.
   session_id open_session(tree::credentials identities = {});
   void use_session(session_id);
-  /// Deletes the session's ephemerals. If it was the current one, a new session without identities takes its place.
+  /// Deletes the session's ephemerals. If it was the current one, a new session without a login takes its place.
   void close_session(session_id);
 
   /// Sets what `now_ms()` returns to handlers. The time begins at 0, and does not pass by itself.

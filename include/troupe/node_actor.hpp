@@ -33,8 +33,8 @@
 ///       });
 ///     }
 ///
-/// The configuration names it: actors = [{name = "counting", type = "example.counting"}]. It links to CAF's library as the node does:
-/// troupe_add_plugin(counting counting.cpp ACTORS).
+/// The configuration names it: actors = [{name = "counting", type = "example.counting", callers = "world:anyone"}]. Without
+/// `callers`, only superusers may ask it. It links to CAF's library as the node does: troupe_add_plugin(counting counting.cpp ACTORS).
 
 #include "client/caf_version.hpp"
 // The check above must come first.

@@ -1,5 +1,5 @@
 #pragma once
-/// Runs the request types of a plug-in in a unit test, on a real tree in memory. Link to troupe::plugin_testing, and compile the plug-in's
+/// Runs the request types and views of a plug-in in a unit test, on a real tree in memory. Link to troupe::plugin_testing, and compile the plug-in's
 /// sources into the test: `memory_tree tree(troupe_plugin)` then has its types.
 ///
 ///     #include <iostream>
