@@ -133,7 +133,7 @@ def plugin(feature: str, actors: str, site: Site) -> None:
 
 
 for name, line in {"plugin.hpp": "[]", "view.hpp": '[{name = "counting", type = "bench.view"}]',
-                   "node_actor.hpp": '[{name = "counting", type = "bench.reader"}]'}.items():
+                   "node_actor.hpp": '[{name = "counting", type = "bench.reader", callers = "world:anyone"}]'}.items():
     times(name)(functools.partial(plugin, name, line))
 
 

@@ -58,7 +58,7 @@ if(TARGET troupe)
 
   set(settings_actor_calls "plugins=[\"$<TARGET_FILE:bank>\", \"$<TARGET_FILE:plugin_faulty>\"]")
   # With an actor in each node that may be asked.
-  set(settings_actor_client "actors=[{name=\"audit\", type=\"troupe.change-feed\", file=\"audit.jsonl\"}]"
+  set(settings_actor_client "actors=[{name=\"audit\", type=\"troupe.change-feed\", file=\"audit.jsonl\", callers=\"world:anyone\"}]"
     container-check-interval=100ms)
   configure_file(actor_sasl.jaas actor_sasl.jaas COPYONLY FILE_PERMISSIONS OWNER_READ OWNER_WRITE)  # A node refuses public passwords.
   set(settings_actor_sasl "sasl-users=\"${CMAKE_CURRENT_BINARY_DIR}/actor_sasl.jaas\"" "enforce-auth-schemes=[\"sasl\"]")

@@ -4,17 +4,19 @@ import contextlib
 import json
 import pathlib
 import random
+import re
 import signal
 import subprocess
 import sys
 
 import harness
 import secured
-from kazoo.exceptions import KazooException, NoAuthError, SystemZookeeperError
+from kazoo.exceptions import BadArgumentsError, KazooException, NoAuthError, SystemZookeeperError
 from kazoo.security import make_acl
 from status_reads import wait_for_finding, wait_for_status
 
 PLUGINS = json.dumps([sys.argv.pop(1)])
+OWNERS = b'{"owners"}'
 RELOADS = "view 'view' loads its subtree again, because the transaction log"
 
 
@@ -23,7 +25,7 @@ def ask_async(client, actor, question=b"{}"):
 
 
 def answer_of(asked):
-    return json.loads(asked.get(harness.PATIENCE_S).split("/", 4)[4])
+    return json.loads(re.sub(r"^[/a-z]*/", "", asked.get(harness.PATIENCE_S)))
 
 
 def ask(client, actor="view", question=b"{}"):
@@ -72,7 +74,8 @@ class ViewTest(secured.SecuredTest):
 
 class CurrentAnswers(ViewTest):
     settings = {"plugins": PLUGINS, "peer-timeout": "30s", "sync-timeout": "30s",
-                "actors": '[{name="view", type="test.view"}, {name="reader", type="test.reader", ask-by-create=true}, '
+                "actors": '[{name="view", type="test.view"}, {name="reader", type="test.reader", ask-by-create=true, callers="x509:CN=app"}, '
+                          '{name="rooted", type="test.view", callers-chroot="/tenant"}, '
                           '{name="leading", type="test.view", leader-only=true}]'}
 
     def test_an_answer_has_the_callers_own_write_also_if_that_is_in_flight(self):
@@ -122,6 +125,32 @@ class CurrentAnswers(ViewTest):
         self.assertEqual(ask(client), summary_of(client))
         self.ensemble.server_log(self.follower).assert_lacks("loads its subtree again")
 
+    def test_a_view_that_has_followed_knows_the_owner_of_an_ephemeral_as_one_that_was_loaded(self):
+        self.writer.create("/viewed/mine", ephemeral=True)
+        self.writer.set("/viewed/mine", b"before the loading")
+        self.poison(self.follower)
+        client = self.client(self.follower)
+        for _ in range(2):
+            for asker in self.writer, client:
+                self.assertEqual(ask(asker, question=OWNERS)["/viewed/mine"], self.writer.client_id[0])
+            client.set("/viewed/mine", b"after the loading")
+        self.writer.delete("/viewed/mine")
+
+    def test_a_view_with_a_chroot_sees_the_paths_of_its_callers(self):
+        self.writer.create("/tenant/viewed/piece", makepath=True)
+        self.assertEqual(ask(self.writer, "rooted/tenant", OWNERS), {"/viewed": 0, "/viewed/piece": 0})
+        for actor in "rooted", "rooted/other", "view/tenant":
+            self.assertRaises(BadArgumentsError, ask, self.writer, actor)
+
+    def test_pipelined_questions_wait_for_their_turn(self):
+        clients = [self.client(self.follower, timeout=30) for _ in range(6)]
+        for actor, node in ("view", self.follower), ("leading", self.leader):
+            with self.held(node, "apply") as is_held:
+                clients[0].set("/viewed", b"")
+                harness.wait_until(is_held, "the view stands still")
+                questions = [ask_async(client, actor) for client in clients for _ in range(170)]
+            self.assertEqual(list(map(answer_of, questions)), [summary_of(clients[0])] * len(questions))
+
     def test_an_exception_fails_one_question_or_restarts_the_view(self):
         self.assertRaises(SystemZookeeperError, ask, self.writer, question=b'"throw"')
         self.assertEqual(ask(self.writer), summary_of(self.writer))
@@ -141,7 +170,8 @@ class CurrentAnswers(ViewTest):
 
 class Access(ViewTest):
     settings = {"plugins": PLUGINS,
-                "actors": '[{name="view", type="test.view"}, {name="leading", type="test.view", leader-only=true}]'}
+                "actors": '[{name="view", type="test.view"}, {name="leading", type="test.view", leader-only=true}, '
+                          '{name="public", type="test.view", callers="x509:CN=app"}]'}
 
     def assert_access(self, login, is_allowed):
         """Asks both views through the client port and the actor port of the leader and of a follower."""
@@ -158,6 +188,23 @@ class Access(ViewTest):
                 else:
                     self.assertRaises(NoAuthError, ask, client, actor)
                     self.assertIn("needs the permission READ on /viewed", shell.stderr)
+
+    def test_one_protected_znode_closes_the_view_unless_its_callers_are_named(self):
+        admin = self.client(self.leader, login="admin")
+        only_admin = [make_acl("x509", "CN=admin", all=True)]
+        admin.ensure_path("/viewed/users")
+        admin.create("/viewed/users/ann", b"secret", acl=only_admin)
+        self.assert_access("app", False)
+        self.assert_access("admin", True)
+        self.assertEqual(ask(self.writer, "public"), [3, 0])
+        self.poison(self.follower)
+        self.assert_access("app", False)
+        admin.set_acls("/viewed/users/ann", [make_acl("x509", "CN=app", read=True)])
+        self.assert_access("app", True)
+        admin.set_acls("/viewed/users/ann", only_admin)
+        self.assert_access("app", False)
+        admin.delete("/viewed/users", recursive=True)
+        self.assert_access("app", True)
 
     def test_only_a_client_that_may_read_the_top_znode_or_its_nearest_ancestor_may_ask(self):
         admin = self.client(self.leader, login="admin")

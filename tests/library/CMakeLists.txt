@@ -26,10 +26,18 @@ set_tests_properties(library/typed_calls PROPERTIES LABELS library TIMEOUT 300
 troupe_test_needs(library/typed_calls troupe plugin_shop)
 set(arguments_json_questions $<TARGET_FILE:plugin_shop>)
 
-troupe_doctest(library_memory_tree test_headers SOURCES memory_tree.cpp shop_calls.cpp LINK troupe_plugin_testing)
-troupe_add_schemas(library_memory_tree shop.capnp)
+troupe_doctest(library_memory_tree test_headers SOURCES memory_tree.cpp shop_calls.cpp typed_data.cpp LINK troupe_plugin_testing)
+troupe_add_schemas(library_memory_tree shop.capnp values.capnp)
 add_test(NAME library/memory_tree COMMAND library_memory_tree)
 set_tests_properties(library/memory_tree PROPERTIES LABELS library TIMEOUT 300)
+
+troupe_add_plugin(plugin_scripted scripted.cpp ACTORS)
+target_compile_options(plugin_scripted PRIVATE -O0)
+troupe_doctest(library_like_a_node test_headers_caf SOURCES like_a_node.cpp scripted.cpp LINK troupe_plugin_testing troupe_testing caf::core)
+add_test(NAME library/like_a_node COMMAND library_like_a_node)
+set_tests_properties(library/like_a_node PROPERTIES LABELS library TIMEOUT 600
+  ENVIRONMENT "TROUPE=$<TARGET_FILE:troupe>;SCRIPTED_PLUGIN=$<TARGET_FILE:plugin_scripted>")
+troupe_test_needs(library/like_a_node troupe plugin_scripted)
 
 add_executable(lock_driver lock_driver.cpp)
 target_link_libraries(lock_driver PRIVATE troupe_async troupe_warnings)

@@ -17,7 +17,8 @@ class Tools(harness.EnsembleTest):
     size = 1
     processes = True
     settings = {"plugins": '["%s"]' % PLUGIN,
-                "actors": '[{name="it", type="test.reporter", client-identity="digest:ann", client-password-file="node.conf"}]'}
+                "actors": '[{name="it", type="test.reporter", callers="world:anyone", client-identity="digest:ann", '
+                          'client-password-file="node.conf"}]'}
 
     def troupe(self, command, *arguments):
         return subprocess.run([harness.EXECUTABLE, command, "--dir=" + self.ensemble.directory, *arguments], capture_output=True, text=True,

@@ -87,7 +87,7 @@ TEST_CASE("a leader-only actor answers through a follower, and a graceful stop c
   testing::ensemble nodes(
       {3,
        {plugin_in("REPORTER_PLUGIN")},
-       {R"(actors=[{name="it", type="test.reporter", leader-only=true, client-identity="digest:ann", client-password-file="node.conf"}])",
+       {R"(actors=[{name="it", type="test.reporter", callers="world:anyone", leader-only=true, client-identity="digest:ann", client-password-file="node.conf"}])",
         "min-session-timeout=300s", "max-session-timeout=300s"}});
   const int leader = nodes.leader();
   const auto report = "/it-" + std::to_string(leader);
@@ -110,7 +110,7 @@ TEST_CASE("the caller of a custom actor that fails learns its code, and that it 
   const testing::ensemble nodes(
       {1,
        {plugin_in("REPORTER_PLUGIN")},
-       {R"(actors=[{name="it", type="test.reporter", client-identity="digest:ann", client-password-file="node.conf"}])"}});
+       {R"(actors=[{name="it", type="test.reporter", callers="world:anyone", client-identity="digest:ann", client-password-file="node.conf"}])"}});
   async::client zk(nodes.connect_string());
   const auto failure_of = [&](const std::string& actor, const std::string& message) {
     try {
@@ -142,7 +142,7 @@ TEST_CASE("a node that crashes in a custom actor names the plug-in, and serves a
   const testing::ensemble nodes(
       {1,
        {plugin_in("REPORTER_PLUGIN")},
-       {R"(actors=[{name="it", type="test.reporter", client-identity="digest:ann", client-password-file="node.conf"}])"}});
+       {R"(actors=[{name="it", type="test.reporter", callers="world:anyone", client-identity="digest:ann", client-password-file="node.conf"}])"}});
   async::client zk(nodes.connect_string());
   CHECK_THROWS(zk.ask("it", fault).get());
   zk.sync().get();

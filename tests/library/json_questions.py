@@ -11,6 +11,7 @@ from kazoo.exceptions import (BadArgumentsError, MarshallingError, NoAuthError, 
                               UnimplementedError)
 
 PLUGIN = os.path.abspath(sys.argv.pop(1))
+LARGE_ID = 1879432145678901249
 
 
 def ask(client, actor, question, **options):
@@ -26,10 +27,11 @@ def add(client, actor, amount, **options):
 class Questions(harness.EnsembleTest):
     processes = True
     settings = {"plugins": '["%s"]' % PLUGIN,
-                "actors": '[{name="till", type="shop.till", ask-by-create=true}, {name="cli", type="shop.till"}, '
-                          '{name="main", type="shop.till", leader-only=true, ask-by-create=true}, '
-                          '{name="untyped", type="shop.untyped", ask-by-create=true}, {name="closed", type="shop.untyped"}, '
-                          '{name="closed-main", type="shop.untyped", leader-only=true}]'}
+                "actors": "[" + ", ".join('{%s, callers="world:anyone"}' % entry for entry in (
+                    'name="till", type="shop.till", ask-by-create=true', 'name="cli", type="shop.till"', 'name="echo", type="shop.echo"',
+                    'name="main", type="shop.till", leader-only=true, ask-by-create=true',
+                    'name="untyped", type="shop.untyped", ask-by-create=true', 'name="closed", type="shop.untyped"',
+                    'name="closed-main", type="shop.untyped", leader-only=true')) + "]"}
 
     def shell(self, *words):
         return subprocess.run([harness.EXECUTABLE, "cli", "--dir=" + self.ensemble.directory, *words],
@@ -57,6 +59,27 @@ class Questions(harness.EnsembleTest):
         self.assertEqual(add(self.client(leader), "till", 0), 0)
         self.assertRaises(NoNodeError, add, client, "nobody", 1)
         self.assertIsNone(client.exists("/zookeeper/ask"))
+
+    def test_a_call_keeps_its_text_and_its_number(self):
+        client = self.client()
+        client.create("/zookeeper/call/shop.reserve", json.dumps({"seat": "/Müller"}).encode())
+        self.assertIn("Müller", client.get_children("/"))
+        client.create("/zookeeper/call/troupe.counter", json.dumps({"path": "/café", "create": True, "add": LARGE_ID}).encode())
+        self.assertEqual(client.get("/café")[0], b"%d" % LARGE_ID)
+
+    def assert_repeats(self, actor):
+        text = "Müller \x1b \U0001f3ad"
+        self.assertEqual(ask(self.client(), actor, {"say": {"text": text, "id": LARGE_ID}}), {"text": text, "id": str(LARGE_ID)})
+
+    def test_a_typed_question_to_a_view_keeps_its_text_and_its_number(self):
+        self.assert_repeats("echo")
+
+    def test_a_typed_question_to_another_actor_keeps_its_text_and_its_number(self):
+        self.assert_repeats("till")
+
+    def test_an_untyped_actor_gets_json_as_it_was_sent(self):
+        question = json.dumps({"say": {"text": "Müller", "id": LARGE_ID}})
+        self.assertEqual(self.shell("ask", "untyped", question).stdout, question + "\n")
 
     def test_an_answer_is_limited_to_what_every_client_accepts(self):
         client = self.client()

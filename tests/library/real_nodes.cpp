@@ -37,7 +37,7 @@ bool some_process_mentions(const std::string& text) {
 testing::ensemble_options with_reporter(int nodes, const std::string& options) {
   const char* plugin = std::getenv("REPORTER_PLUGIN");
   REQUIRE(plugin != nullptr);
-  return {nodes, {plugin}, {R"(actors=[{name="it", type="test.reporter", )" + options + "}]"}};
+  return {nodes, {plugin}, {R"(actors=[{name="it", type="test.reporter", callers="world:anyone", )" + options + "}]"}};
 }
 
 /// Each level retries the level below it, whatever the error. The frames own copies of `owned`.

@@ -54,6 +54,15 @@ struct WhoV2 {
   struct Reply { scheme @0 :Text; }
 }
 
+struct Say {
+  const actorName :Text = "echo";
+  const callName :Text = "say";
+  const callVersion :UInt16 = 1;
+  text @0 :Text;
+  id @1 :Int64;
+  struct Reply { text @0 :Text; id @1 :Int64; }
+}
+
 # The plug-in does not have this question, although it has the name and the version of Add.
 struct OtherAdd {
   const actorName :Text = "till";

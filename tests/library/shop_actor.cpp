@@ -4,12 +4,24 @@
 #include <troupe/client.hpp>
 #include <troupe/node_actor.hpp>
 #include <troupe/plugin.hpp>
+#include <troupe/view.hpp>
 
 #include "shop.capnp.h"
 
 namespace {
 
 using namespace troupe;
+
+void repeat(shop::Say::Reader question, shop::Say::Reply::Builder reply) {
+  reply.setText(question.getText());
+  reply.setId(question.getId());
+}
+
+struct echo_view final : view {
+  echo_view() : view("/app") { on<shop::Say>(repeat); }
+  void load(const znode&) override {}
+  void apply(const feed::transaction&) override {}
+};
 
 caf::behavior till() {
   questions answers;
@@ -22,6 +34,7 @@ caf::behavior till() {
   });
   answers.on<shop::Who>([](auto, auto reply, const asked& from) { reply.setName(from.who->back().name); });
   answers.on<shop::WhoV2>([](auto, auto reply, const asked& from) { reply.setScheme(from.who->back().scheme); });
+  answers.on<shop::Say>(repeat);
   return {answers};
 }
 
@@ -35,6 +48,7 @@ caf::behavior untyped() {
 }  // namespace
 
 void add_shop_actors(plugin_registry& registry) {
+  add_view<echo_view>(registry, "shop.echo");
   registry.add_actor("shop.till", [](caf::actor_system& system, const node_actor_setup&) {
     return node_actor{system.spawn(till), true};
   });

@@ -22,7 +22,9 @@ testing::ensemble_options with_shop(int nodes = 1) {
   REQUIRE(plugin != nullptr);
   return {.nodes = nodes,
           .plugins = {plugin},
-          .settings = {R"(actors=[{name="till", type="shop.till"}, {name="untyped", type="shop.untyped"}])"},
+          .settings = {R"(actors=[{name="till", type="shop.till", callers=["sasl:ann", "x509:CN=app"]},)"
+                       R"( {name="untyped", type="shop.untyped"}, {name="echo", type="shop.echo"},)"
+                       R"( {name="rooted", type="shop.echo", callers-chroot="/app"}])"},
           .secure = true};
 }
 
@@ -98,6 +100,31 @@ TEST_CASE("a question that is malformed, unknown or refused fails alone, and the
   CHECK(zk.ask("till", R"({"add": {"amount": 2}})").get().bytes == R"({"sum":7})");
   CHECK(zk.ask("till", R"({"who@2": {}})").get().bytes == R"({"scheme":"x509"})");
   CHECK(std::string(zk.ask(client::typed_ask<shop::Who>()).get()->getName()) == "CN=app");
+}
+
+TEST_CASE("an actor that is not a view answers only superusers and its callers") {
+  const testing::ensemble nodes(with_shop());
+  async::client app(nodes.client_options());
+  async::client other(nodes.client_options("other"));
+  CHECK(failure_in([&] { other.ask(add(1)).get(); }).is(zk::err::no_auth));
+  CHECK(app.ask(add(2)).get()->getSum() == 2);
+  CHECK_THROWS_WITH(app.ask("untyped", "hello").get(), Contains("its option `callers`"));
+  CHECK(async::client(nodes.client_options("admin")).ask("untyped", "hello").get().bytes == "hello");
+}
+
+TEST_CASE("a view answers only clients that have its chroot") {
+  const testing::ensemble nodes(with_shop());
+  const client::typed_ask<shop::Say> whole("echo");
+  const client::typed_ask<shop::Say> rooted("rooted");
+  auto options = nodes.client_options();
+  CHECK_THROWS_WITH(async::client(options).ask(rooted).get(), Contains("ask 'rooted/app'"));
+  options.nodes = {nodes.connect_string() + "/app"};
+  async::client with_chroot(options);
+  CHECK_THROWS_WITH(with_chroot.ask(whole).get(), Contains(R"(callers-chroot = "/app")"));
+  CHECK_NOTHROW(with_chroot.ask(rooted).get());
+  CHECK(with_chroot.ask(add(1)).get()->getSum() == 1);
+  options.chroot_in_calls = false;
+  CHECK_NOTHROW(async::client(options).ask(whole).get());
 }
 
 TEST_CASE("every client gets typed answers and an application's own error codes") {

@@ -64,9 +64,8 @@ struct fixture : feed_fixture {
       last = setup;
       return node_actor{s.spawn(answering), true};
     });
-    types.add("silent", [](caf::actor_system& s, const node_actor_setup&) {
-      return node_actor{s.spawn(answering), false};
-    });
+    types.add("silent",
+              [](caf::actor_system& s, const node_actor_setup&) { return node_actor{s.spawn(answering), false}; });
     types.add("fails", [this](caf::actor_system& s, const node_actor_setup&) -> node_actor {
       if (++spawned < 5) throw std::runtime_error("not yet");
       return {s.spawn(answering), true};
@@ -83,6 +82,7 @@ struct fixture : feed_fixture {
     while (*alive > 0) std::this_thread::yield();
   }
   void start(const std::string& type, std::map<std::string, named_actor_config::value> options = {}) {
+    options.try_emplace("callers", named_actor_config::value{"ip:127.0.0.1", {}});
     settings.self = 3;
     settings.directory = "/somewhere";
     settings.actors = {{"it", type, std::move(options)}};
@@ -90,8 +90,8 @@ struct fixture : feed_fixture {
     self->send(keeper, box(msg::questions{}));  // It begins with its first message.
   }
   void send(const std::string& message, const std::string& actor = "it") {
-    commit::question q{++id, 0x42, std::make_shared<const tree::credentials>(tree::credentials{{"ip", "x"}}), actor,
-                       message};
+    commit::question q{++id, 0x42, std::make_shared<const tree::credentials>(tree::credentials{{"ip", "127.0.0.1"}}),
+                       actor, message};
     self->send(keeper, box(msg::questions{{std::move(q)}}));
   }
   msg::outcome take() {
@@ -219,19 +219,36 @@ TEST_CASE_FIXTURE(fixture, "a factory without an actor is tried again, and the k
   for (int i = 0; i < 10; ++i) CHECK(ask("a").error == zk::err::system_error);
 }
 
-TEST_CASE_FIXTURE(fixture, "who does not answer in time costs an error; so many questions wait and no more") {
-  settings.answer_time = 50ms, settings.max_questions = 3;
+TEST_CASE_FIXTURE(fixture, "a question that is not answered in time fails alone") {
+  settings.answer_time = 50ms;
   start("answering");
-  for (int i = 0; i < 4; ++i) send("wait");
-  auto o = take();
-  CHECK(o.id == 4);
-  CHECK(o.error == zk::err::quota_exceeded);
-  for (int i = 0; i < 3; ++i) {
-    o = take();
-    CHECK(o.error == zk::err::request_timeout);
-    CHECK(o.body == "actor 'it' did not answer in time");
-  }
+  const auto outcome = ask("wait");
+  CHECK(outcome.error == zk::err::request_timeout);
+  CHECK(outcome.body.starts_with("actor 'it' did not answer in time"));
   CHECK(ask("a").error == zk::err::ok);
+}
+
+TEST_CASE_FIXTURE(fixture, "questions past those that an actor may have at once wait for their turn") {
+  settings.max_sent_questions = 3;
+  start("answering");
+  for (int i = 0; i < 100; ++i) send("a");
+  for (int i = 0; i < 100; ++i) CHECK(take().error == zk::err::ok);
+}
+
+TEST_CASE_FIXTURE(fixture, "an actor gets no question from a client that is not among its callers") {
+  start("answering", {{"callers", {R"(["x509:CN=app,O=shop", "ip:10.0.0.0/8"])", {}}}});
+  CHECK(ask("die").error == zk::err::no_auth);
+  CHECK(spawned == 1);
+}
+
+TEST_CASE("the options for the callers of an actor are refused unless they are valid") {
+  using options = std::map<std::string, std::string>;
+  for (const auto* callers :
+       {"", "app", "anyone", "auth:", "super:", "x509:app", "[]", "[7]", "[", R"(["sasl:a", "b"])"}) {
+    CAPTURE(callers);
+    CHECK_THROWS_WITH(actor_callers(options{{"callers", callers}}), doctest::Contains("callers must be"));
+  }
+  CHECK_THROWS_WITH(actor_callers(options{{"callers-chroot", "app/"}}), doctest::Contains("callers-chroot must be"));
 }
 
 TEST_CASE_FIXTURE(fixture,
@@ -247,11 +264,12 @@ TEST_CASE_FIXTURE(fixture,
 
 TEST_CASE_FIXTURE(fixture,
                   "a question fails at its deadline if the actor stays behind, and waiting questions are limited") {
-  settings.answer_time = 50ms, settings.max_questions = 1;
+  settings.answer_time = 50ms, settings.max_waiting_bytes = 1;
   start("reading");
   CHECK(wanted() == 0);
   self->send(keeper, box(msg::committed{z(1)}));
-  self->send(keeper, box(msg::questions{{{1, 0, nullptr, "it", ""}, {2, 0, nullptr, "it", ""}}}));
+  const auto who = std::make_shared<const tree::credentials>(tree::credentials{{"super", ""}});
+  self->send(keeper, box(msg::questions{{{1, 0, who, "it", ""}, {2, 0, who, "it", ""}}}));
   CHECK(take().error == zk::err::quota_exceeded);
   CHECK(take().error == zk::err::request_timeout);
   CHECK(ask("").error == zk::err::request_timeout);

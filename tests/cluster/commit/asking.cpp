@@ -62,6 +62,15 @@ TEST_CASE_FIXTURE(asking_fixture, "a question waits for the earlier writes of it
   CHECK(e.questions.size() == 1);
 }
 
+TEST_CASE_FIXTURE(asking_fixture, "a long pipeline of questions waits in its connection") {
+  for (int i = 0; i < 65; ++i) a.send(op::ask, ask_body("audit", ""));
+  e.take_turn(ensemble::leader);
+  REQUIRE(e.questions.size() == 64);
+  for (std::size_t i = 0; i < 64; ++i) outcome(e.questions[i].id, err::ok, "");
+  e.take_turn(ensemble::leader);
+  CHECK(e.questions.size() == 65);
+}
+
 TEST_CASE_FIXTURE(asking_fixture, "a read behind a question does not see a later write of its connection") {
   a.send(op::ask, ask_body("audit", ""));
   a.send(op::get_data, path_watch("/a"));

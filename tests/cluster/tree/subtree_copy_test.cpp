@@ -49,6 +49,7 @@ struct random_writer {
         paths.erase(path);
         return test::delete_node(path);
       }
+      if (kind % 10 == 0) return test::set_acl(path, canonical({{zk::perm::read, {"sasl", data}}}), 1);
       if (kind % 3 == 0) return test::set_data(path, data, static_cast<std::int32_t>(random() % 100));
       const auto parent = path.size() > 7 ? std::string(parent_of(path)) : path;
       const auto child = (parent == "/" ? "" : parent) + "/" + std::to_string(random() % (parent == "/" ? 2 : 12));
@@ -60,8 +61,9 @@ struct random_writer {
   std::set<std::string> paths{"/"};
 };
 
-std::string summary_of(std::string_view data, const zk::stat& stat) {
-  return std::string(data) + " " + std::to_string(stat.version) + " " + std::to_string(stat.mzxid);
+std::string summary_of(std::string_view data, const zk::stat& stat, const acl_ref& acl) {
+  return std::string(data) + " " + (acl ? acl->front().who.name : "open") + " " + std::to_string(stat.version) + " " +
+         std::to_string(stat.mzxid);
 }
 
 }  // namespace
@@ -77,7 +79,7 @@ TEST_CASE(
     const std::string top = seed % 2 == 0 ? "/" : "/1";
     std::map<std::string, std::string> expected;
     walk(tree.db, top, [&](const std::string& path, const znode& node) {
-      expected[path] = summary_of(tree.db.data_of(node), tree.db.stat_of(node));
+      expected[path] = summary_of(tree.db.data_of(node), tree.db.stat_of(node), tree.db.acl_of(node));
     });
 
     subtree_copy copy(tree.db, top, SIZE_MAX);
@@ -90,7 +92,7 @@ TEST_CASE(
       }
       for (const auto& one : copy.take(tree.db, 1 + writer.random() % 30)) {
         REQUIRE((one.path == top || copied.contains(std::string(parent_of(one.path)))));
-        REQUIRE(copied.emplace(one.path, summary_of(one.data, one.stat)).second);
+        REQUIRE(copied.emplace(one.path, summary_of(one.data, one.stat, one.acl)).second);
       }
     }
     REQUIRE(copied == expected);

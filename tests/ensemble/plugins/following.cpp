@@ -22,6 +22,7 @@ void require(bool condition, const std::string& what) {
 }
 
 /// Answers with the number of znodes and the sum of their versions. It fails if a znode or a transaction is missing, or comes twice.
+/// The question {"owners"} gets the ephemeral owners by their paths.
 class checking_view : public troupe::view {
  public:
   explicit checking_view(const troupe::node_actor_setup& setup)
@@ -32,12 +33,14 @@ class checking_view : public troupe::view {
   void load(const znode& existing) override {
     wait_while_exists(directory_ / "hold-load");
     add(existing.path, existing.version);
+    owners_[existing.path] = existing.ephemeral_owner;
   }
 
   void apply(const troupe::feed::transaction& transaction) override {
     wait_while_exists(directory_ / "hold-apply");
     for (const auto& change : transaction.changes) {
       if (change.data == poison_) throw std::runtime_error("poisoned");
+      owners_[change.path] = change.ephemeral_owner;
       if (change.what == kind::created) add(change.path, 0);
       if (change.what == kind::deleted) require(versions_.erase(change.path) == 1, "delete of " + change.path);
       if (change.what == kind::data_changed)
@@ -47,12 +50,20 @@ class checking_view : public troupe::view {
 
   std::string answer(const troupe::asked& question) override {
     if (question.bytes == "\"throw\"") throw std::runtime_error("a bad question");
+    if (question.bytes == R"({"owners"})") return owners_as_json();
     std::int64_t sum = 0;
     for (const auto& [path, version] : versions_) sum += version;
     return "[" + std::to_string(versions_.size()) + "," + std::to_string(sum) + "]";
   }
 
  private:
+  std::string owners_as_json() const {
+    std::string members;
+    for (const auto& [path, version] : versions_)
+      members += (members.empty() ? "\"" : ",\"") + path + "\":" + std::to_string(owners_.at(path));
+    return "{" + members + "}";
+  }
+
   void add(const std::string& path, std::int32_t version) {
     require(path == subtree() || versions_.contains(path.substr(0, path.rfind('/'))), "no parent of " + path);
     require(versions_.emplace(path, version).second, "a second " + path);
@@ -61,6 +72,7 @@ class checking_view : public troupe::view {
   std::filesystem::path directory_;
   std::string poison_;
   std::map<std::string, std::int32_t> versions_;
+  std::map<std::string, troupe::session_id> owners_;
 };
 
 /// Reads the raw feed in small batches, and answers with the last version of /read that it has seen.
