@@ -90,7 +90,7 @@ class node_and_tree {
     const std::string name = users[user];
     clients_[user] = std::make_unique<async::client>(node_.client_options(name));
     tree::credentials identities{{"x509", "CN=" + name}};
-    if (name == "admin") identities.push_back({"super", ""});
+    if (name == "admin") identities.insert(identities.begin(), {"super", ""});
     sessions_[user] = tree_.open_session(identities);
   }
 
