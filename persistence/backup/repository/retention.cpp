@@ -77,8 +77,9 @@ void sort_other_timelines(const contents& all, std::int64_t now_ms, retention_pl
     else if (!state.has_manifest && !all.bases.empty() && (state.has_lease || state.retired))
       plan.ended.insert(series);
   }
-  for (const auto& base : all.other_bases)
-    if (std::ranges::contains(heads, series_of(base.name)))
+  // A running original that its clone has just retired is among the clone's own parents.
+  for (const auto& base : all.every_base())
+    if (plan.spared.contains(series_of(base.name)))
       for (const auto& parent : base.parents)
         if (parent.series != all.series) plan.spared.insert(parent.series);
 }

@@ -22,7 +22,7 @@ struct retention_plan {
   std::vector<manifest> expired;   ///< oldest first
   std::vector<manifest> with_log;  ///< oldest first
   std::vector<log_piece> unneeded_log;
-  std::set<series_id> spared;  ///< other heads, timelines whose writer may still run, and the parents of those heads
+  std::set<series_id> spared;  ///< other heads, timelines whose writer may still run, and the parents of both
   std::set<series_id> ended;   ///< no base backup is left of these, and their writer will add none
 
   /// The log of this listing is retained after this transaction. Nothing if none of its backups keeps its log.

@@ -34,6 +34,11 @@ std::string trimmed_log_warning(const archive_state& state) {
          ". If this recurs, raise log-retain-bytes, or enlarge the disk if status reports disk-low";
 }
 
+bool has_leased_other_timeline(const contents& all, std::int64_t now_ms) {
+  return std::ranges::any_of(all.timelines,
+                             [&](const auto& one) { return one.first != all.series && one.second.is_leased(now_ms); });
+}
+
 }  // namespace
 
 worker::worker(node_files node, const worker_settings& settings, const archive_state& known)
@@ -297,7 +302,11 @@ void worker::on_ended(const listing_check& check) {
     // A gap that stays open for lack of space must not hide its cause.
     if (problem_.kind != problem_kind::disk_space) note_problem({problem_kind::corrupted_backup, loss});
   }
-  if (result.can_read_newest) schedule_overdue_pruning();
+  // The pruning after a reboot spares the earlier timelines, because their last lease has not expired yet.
+  const bool has_other_lease = has_leased_other_timeline(ledger_.listing(), now().now_ms);
+  const bool other_lease_ended = std::exchange(saw_other_lease_, has_other_lease) && !has_other_lease;
+  if (other_lease_ended) last_expired_.reset();
+  if (result.can_read_newest || other_lease_ended) schedule_overdue_pruning();
 }
 
 void worker::adopt_operations(const operation_verdict& tested) {

@@ -112,6 +112,7 @@ class worker {
   bool pruning_wanted_ = false;
   bool pruning_is_overdue_ = false;          ///< it does not follow a base backup
   std::optional<std::string> last_expired_;  ///< what retention was to remove at its last review
+  bool saw_other_lease_ = false;             ///< the last listing had an unexpired lease of another timeline
   bool holds_lease_ = false;
   bool ended_ = false;
   bool needs_last_listing_ = false;  ///< the node has stopped, and the record of its ensemble does not suffice

@@ -47,12 +47,12 @@ struct original_and_copy : kept_node {
   }
 
   /// By a new worker.
-  void archive(kept_node& of) {
+  void archive(kept_node& of, int steps = 4) {
     auto& known = env.records[of.data.path];
     settings.location = env.repository_location();
     around.report = [&known](const archive_state& state) { known = state; };
     driven_worker worker(kept, of.data.path, settings, around, known);
-    for (int step = 0; step < 4; ++step) {
+    for (int step = 0; step < steps; ++step) {
       now_ms += settings.when.log_every_ms;
       worker.work(of.last());
     }
@@ -146,6 +146,31 @@ TEST_CASE_FIXTURE(original_and_copy, "a clone neither displaces nor prunes the t
   archive(copy);
   CHECK_THROWS_AS(restores(copy), several_heads);
   CHECK(restores(*this, "original"));
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "a clone does not prune what a running original has from before its reboot") {
+  lead_epoch(*this, 3, 30, 2);
+  lead_epoch(copy, 3, 30, 2);
+  reboot(*this);
+  let_lease_expire();
+  archive(*this);
+  clone_record();
+  lead_epoch(copy, 4, 41, 1);
+  archive(copy);
+  REQUIRE(kept.list().bases.size() == 3);
+  CHECK(kept.prune({.keep = 1}, now_ms).empty());
+  let_lease_expire();
+  CHECK(kept.prune({.keep = 1}, now_ms).size() == 2);
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "retention catches up when the lease from before a reboot has expired") {
+  settings.keep = 1;
+  settings.when.every_ms = now_ms + 1;  // The next backup is the first of its period.
+  lead_epoch(*this, 3, 30, 2);
+  reboot(*this);
+  archive(*this, 60);
+  CHECK(kept.list().every_base().size() == 1);
+  CHECK(restores(*this));
 }
 
 TEST_CASE_FIXTURE(original_and_copy, "a clone at other addresses does not succeed a stopped original") {
