@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "persistence/backup/ownership/timelines.hpp"
 #include "persistence/backup/repository/corrupted_files.hpp"
 #include "persistence/backup/repository/test_findings.hpp"
 
@@ -112,8 +113,11 @@ tested_backup run_restore_test(environment& env, const std::filesystem::path& da
                                const progress& told, const std::function<bool()>& was_cancelled) {
   const auto known_archived = known_archived_zxid(env, data);
   test_findings findings;
-  return test_backup(env, list_known_repository(env, data, !name.empty()), known_archived, name, findings, told,
-                     was_cancelled);
+  const auto all = list_known_repository(env, data, !name.empty());
+  if (const auto other = other_head_of(all); name.empty() && !other.empty())
+    env.warn("only the timeline " + timeline_name_of(all, all.series) + " is tested. The timeline " + other +
+             " is current too, so a restore needs --timeline; see `troupe backup list` and `troupe backup retire`");
+  return test_backup(env, all, known_archived, name, findings, told, was_cancelled);
 }
 
 repository_verdict verify_all(environment& env, const std::filesystem::path& data, const progress& told,

@@ -184,6 +184,8 @@ TEST_CASE_FIXTURE(original_and_copy, "a clone at other addresses does not succee
   archive(copy);
   CHECK_THROWS_AS(restores(copy), several_heads);
   CHECK(restores(*this, "original"));
+  run_restore_test(env, {}, "");
+  CHECK(persistence::has(env.warnings, "original is current too"));
 }
 
 TEST_CASE_FIXTURE(original_and_copy, "the operator can undo the succession of an identical clone") {
