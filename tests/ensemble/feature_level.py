@@ -54,6 +54,13 @@ class FeatureLevel(harness.CommandTest):
         ensemble.kill(ensemble.followers()[0])
         self.assertIn("already", ensemble.tool("raise-feature-level", self.place))
 
+    def test_a_node_without_superusers_takes_the_command_from_its_machine(self):
+        self.ensemble = harness.Ensemble(1, {"ballast": "false", "max-feature-level": LOW})
+        self.addCleanup(self.ensemble.close)
+        self.ensemble.configure(1, {"peer-secret": None})
+        self.remove_limit(1)
+        self.assertIn(f"from {LOW} to", self.ensemble.tool("raise-feature-level", "--server=" + self.ensemble.connect))
+
     def test_a_restored_directory_keeps_the_level_of_its_backup(self):
         ensemble = self.start(1)
         repository = os.path.join(self.dir, "backups")

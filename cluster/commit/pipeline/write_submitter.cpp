@@ -1,8 +1,11 @@
 #include "cluster/commit/pipeline/write_submitter.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
+
+#include "base/text.hpp"
 
 namespace troupe::commit {
 
@@ -11,13 +14,29 @@ namespace {
 /// Only the library asks for the results of its writes, so no node keeps those of other clients.
 std::int32_t call_number(const connection& client, std::int32_t xid) { return on_actor_port(client.id) ? xid : 0; }
 
+bool has_superusers(const settings& config) {
+  return !config.super_digest.empty() || !config.sasl_super_users.empty() || !config.x509_super_user.empty() ||
+         !config.operator_tokens.empty();
+}
+
+/// A node without superusers must be able to end an upgrade too. So a client on its machine counts as one, for that request only.
+credentials_pointer credentials_for(zk::op op, const connection& client, const settings& config) {
+  const auto is_local = [](const zk::id& id) { return id.scheme == "ip" && is_loopback(id.name); };
+  if (op != zk::op::raise_level || has_superusers(config) || std::ranges::none_of(*client.creds, is_local))
+    return client.creds;
+  auto extended = *client.creds;
+  extended.push_back({"super", ""});
+  return std::make_shared<const tree::credentials>(std::move(extended));
+}
+
 }  // namespace
 
 bool write_submitter::submit(connection& client, waiting&& request, std::string_view body, effects& fx) {
   if (!connections_.require_room(client, request.bytes.size() + body.size(), fx)) return false;
   const auto op = request.op;
   const auto xid = request.xid;
-  request.creds = client.creds;
+  const auto creds = credentials_for(op, client, settings_);
+  request.creds = creds;
   request.request = body;
   if (op == zk::op::close_session) client.phase = connection::state::closing;
   client.largest_write_bytes = std::max(body.size(), client.queue.empty() ? 0 : client.largest_write_bytes);
@@ -25,8 +44,8 @@ bool write_submitter::submit(connection& client, waiting&& request, std::string_
   const auto id = pending_.add(client.id, client.queue.push(std::move(request)));
   if (client.queue.size() == 1) client.pipeline = id;
   const auto session = client.has_local_session ? session_id{0} : client.session;  // the leader knows no local session
-  send_to_leader({settings_.self, id, session, op, body, *client.creds, pipeline_of(client), call_number(client, xid)},
-                 xid, client.creds, fx);
+  send_to_leader({settings_.self, id, session, op, body, *creds, pipeline_of(client), call_number(client, xid)}, xid,
+                 creds, fx);
   return true;
 }
 

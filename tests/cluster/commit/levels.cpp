@@ -31,7 +31,7 @@ TEST_CASE("a level that is proposed but not committed is not proposed again") {
 }
 
 TEST_CASE("from the base level on, the level rises only when an operator asks") {
-  ensemble e(3);
+  ensemble e{3, {.operator_tokens = {"token"}}};
   e.allow_level(base_level);
   e.allow_level(known_level);
   e.commit();

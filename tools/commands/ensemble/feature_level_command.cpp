@@ -18,7 +18,8 @@ namespace troupe::tools {
 namespace {
 
 std::string refusal_of_raise(zk::err error) {
-  if (error == zk::err::no_auth) return only_for_superusers;
+  if (error == zk::err::no_auth)
+    return std::string(only_for_superusers) + ". If a node has no superuser, connect to it through loopback";
   if (error != zk::err::unimplemented) return text_of(error);
   return "the node or its leader runs an earlier release, or still mirrors ZooKeeper. Finish the upgrade or the "
          "migration first; `troupe status` shows what is left";
