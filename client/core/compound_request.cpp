@@ -1,5 +1,6 @@
 #include "client/core/compound_request.hpp"
 
+#include "client/core/interruptions.hpp"
 #include "client/core/longest_wait.hpp"
 #include "cluster/tree/path.hpp"
 
@@ -11,6 +12,12 @@ template <class Result, class Code>
 bool failed_with(const Result& result, Code expected) {
   const auto* error = std::get_if<failure>(&result);
   return error != nullptr && error->code() == static_cast<std::int32_t>(expected);
+}
+
+bool may_create_again(const compound_request::step_result& result) {
+  if (!failed_with(result, code::connection_loss) && !failed_with(result, code::not_applied)) return false;
+  const std::string_view reason = std::get<failure>(result).reason();
+  return reason != behind_failed_write && reason != lost_with_session;
 }
 
 }  // namespace
@@ -68,7 +75,7 @@ void compound_request::create_path(const std::string& path, const std::function<
     if (const auto* znode = std::get_if<created>(&result)) return then(znode->zxid);
     if (failed_with(result, zk::err::node_exists)) return then(0);
     if (failed_with(result, zk::err::no_node)) return create_parent(path, result, again);
-    if (failed_with(result, code::connection_loss) || failed_with(result, code::not_applied)) return again();
+    if (may_create_again(result)) return again();
     if (!failed_with(result, zk::err::no_auth)) return finish(result);
     run_step(exists{path}, [this, then, denied = result](const step_result& lookup) {
       const auto* found = std::get_if<existing>(&lookup);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "client/core/interruptions.hpp"
+
 namespace troupe::client {
 
 namespace {
@@ -128,8 +130,7 @@ void machine::expire() {
     auto& r = queue_[i];
     if (r.answered) continue;
     if (r.lost_call != 0)
-      answer(r, code::connection_loss,
-             "the connection was lost while the write was in flight, and the session has expired");
+      answer(r, code::connection_loss, lost_with_session);
     else if (r.is_write())
       answer(r, static_cast<std::int32_t>(zk::err::session_expired), "the session expired before the request was sent");
     else if (r.what == kind::close)

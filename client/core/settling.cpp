@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/core/codec.hpp"
+#include "client/core/interruptions.hpp"
 #include "client/core/machine.hpp"
 #include "schema/settlement.hpp"
 
@@ -13,8 +14,6 @@ namespace troupe::client {
 
 namespace {
 
-constexpr std::string_view behind_failed_write =
-    "the write was not applied, because an earlier write of this client was interrupted";
 constexpr std::string_view overtaken_write =
     "the write has failed or changed nothing, and its reply was lost with the connection";
 constexpr std::string_view write_not_sent_again =
