@@ -57,7 +57,6 @@ struct options {
   int writers = 0;                     ///< actor clients that write, likewise
   std::size_t subscription_bytes = 0;  ///< that a node keeps and sends at a time for subscribers; 0: as it ships
 
-  int writers = 0;       ///< clients of the library that write, beside the others
   int watchers = 0;      ///< ZooKeeper clients with persistent watches, beside the others
   bool backups = false;  ///< are taken, and restored at the end
 
