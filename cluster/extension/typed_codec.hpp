@@ -57,7 +57,7 @@ class typed_codec {
   template <class Handler>
   std::string run_binary(std::string_view request, const Handler& handle) const try {
     auto words = kj::heapArray<capnp::word>(request.size() / sizeof(capnp::word));  // aligned, as it must be
-    std::copy_n(request.data(), words.asChars().size(), words.asChars().begin());
+    std::copy_n(request.begin(), words.asChars().size(), words.asChars().begin());
     capnp::ReaderOptions options;
     // A message that points to the same bytes again and again ends here.
     options.traversalLimitInWords = 1024 + 8 * words.size();

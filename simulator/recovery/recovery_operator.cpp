@@ -86,6 +86,7 @@ bool recovery_operator::run(const std::string& name, command_machine& machine, c
     world_.count("command killed");
     return !chance_.one_in(4) && run(name, machine, command, is_excused);
   } catch (const std::runtime_error& e) {
+    // NOLINTNEXTLINE(bugprone-exception-copy-constructor-throws): the copy only allocates the name of the check.
     if (world_.broken()) throw *world_.broken();
     world_.trace([&] { return "  " + name + " fails: " + e.what(); });
     world_.count("command failed: " + name);
