@@ -67,6 +67,13 @@ class Questions(harness.EnsembleTest):
         client.create("/zookeeper/call/troupe.counter", json.dumps({"path": "/café", "create": True, "add": LARGE_ID}).encode())
         self.assertEqual(client.get("/café")[0], b"%d" % LARGE_ID)
 
+    def test_a_built_in_type_does_not_cut_a_path_at_a_nul(self):
+        client = self.client()
+        client.create("/kept")
+        with self.assertRaises((BadArgumentsError, NoNodeError)):
+            client.create("/zookeeper/call/troupe.counter", json.dumps({"path": "/kept\0x", "create": True, "add": 1}).encode())
+        self.assertEqual(client.get("/kept")[1].version, 0)
+
     def assert_repeats(self, actor):
         text = "Müller \x1b \U0001f3ad"
         self.assertEqual(ask(self.client(), actor, {"say": {"text": text, "id": LARGE_ID}}), {"text": text, "id": str(LARGE_ID)})

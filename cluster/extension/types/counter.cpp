@@ -1,6 +1,7 @@
 #include <charconv>
 
 #include "cluster/extension/typed.hpp"
+#include "cluster/extension/types/data.hpp"
 #include "cluster/extension/types/shipped.hpp"
 #include "schema/request_types.capnp.h"
 
@@ -35,7 +36,7 @@ class counter final : public typed_request_type<CounterRequest, wire::CounterRep
   counter() : typed_request_type({.name = "troupe.counter", .version = 1, .read_only = false, .bounds = {}}) {}
 
   void handle(CounterRequest::Reader request, wire::CounterReply::Builder reply, request_context& tree) override {
-    std::string path = request.getPath();
+    std::string path(view(request.getPath()));
     auto there = tree.get(path);
     if (!there && !request.getCreate()) throw request_failed(err::no_node, path + ": there is no such znode");
     auto before = there ? parse(request.getForm(), path, there->data) : request.getInitial();

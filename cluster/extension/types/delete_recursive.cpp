@@ -42,7 +42,7 @@ class delete_recursive final : public typed_request_type<wire::DeleteRecursiveRe
  private:
   /// False if some are left.
   static bool delete_some(wire::DeleteRecursiveRequest::Reader request, request_context& tree, std::size_t& deleted) {
-    const std::string top = request.getPath();
+    const std::string top(view(request.getPath()));
     std::size_t most = request.getMax();
     if (request.getPartial()) most = std::min(most, max_partial_batch);
     std::vector<level> walk;  // from the top down to where we are

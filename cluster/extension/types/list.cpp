@@ -22,7 +22,7 @@ class list final : public typed_request_type<wire::ListRequest, wire::ListReply>
   list() : typed_request_type({.name = "troupe.list", .version = 1, .read_only = true, .bounds = {}}) {}
 
   void handle(wire::ListRequest::Reader request, wire::ListReply::Builder reply, request_context& tree) override {
-    std::string path = request.getPath();
+    std::string path(view(request.getPath()));
     const child_choice wanted{.prefix = view(request.getPrefix()),
                               .after = view(request.getAfter()),
                               .most = std::min(std::size_t{request.getLimit()}, tree.bounds().reads)};

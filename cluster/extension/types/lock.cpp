@@ -78,7 +78,7 @@ class lock final : public typed_request_type<wire::LockRequest, wire::LockReply>
   lock() : typed_request_type({.name = "troupe.lock", .version = 1, .read_only = false, .bounds = {}}) {}
 
   void handle(wire::LockRequest::Reader request, wire::LockReply::Builder reply, request_context& tree) override {
-    std::string path = request.getPath(), name = request.getName();
+    std::string path(view(request.getPath())), name(view(request.getName()));
     if (name.empty() || name.find('/') != name.npos)
       throw request_failed(err::bad_arguments, "'" + name + "' is not a valid prefix for an entry's name");
     const bool there = tree.exists(path);

@@ -17,7 +17,7 @@ class queue_take final : public typed_request_type<wire::QueueTakeRequest, wire:
 
   void handle(wire::QueueTakeRequest::Reader request, wire::QueueTakeReply::Builder reply,
               request_context& tree) override {
-    std::string path = request.getPath();
+    std::string path(view(request.getPath()));
     const auto found =
         tree.some_children(path, {.prefix = view(request.getPrefix()),
                                   .after = {},
