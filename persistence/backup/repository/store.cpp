@@ -156,10 +156,11 @@ zxid_t contents::last_listed() const {
 }
 
 zxid_t contents::last_of_unfinished_successor() const {
-  const auto own = timelines.contains(series) ? timelines.at(series).lease : std::nullopt;
+  const auto own = timelines.find(series);
+  const auto renewed_ms = own != timelines.end() && own->second.lease ? own->second.lease->written_ms : INT64_MIN;
   zxid_t last = 0;
   for (const auto& [other, state] : timelines) {
-    const bool is_outlived = own && state.lease && own->written_ms > state.lease->expires_ms;
+    const bool is_outlived = state.lease && renewed_ms > state.lease->expires_ms;
     if (other > series && !state.has_manifest && !is_outlived) last = std::max(last, state.last);
   }
   return last;
