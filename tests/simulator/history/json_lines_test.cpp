@@ -37,7 +37,7 @@ TEST_CASE("bytes that are no text survive as hexadecimal") {
   std::string data{"\0\xff\x80 z", 5};
   change c;
   c.what = change::kind::set_data, c.path = "/ä", c.data = data;
-  h.log.push_back({1, 2, 3, 4, 5, {c}});
+  h.log.push_back({.zxid = 1, .session = 2, .time_ms = 3, .origin = 4, .request_id = 5, .changes = {c}});
   auto again = read(text_of(h));
   CHECK(again.log.at(0).changes.at(0).data == data);
   CHECK(again.log.at(0).changes.at(0).path == "/ä");
