@@ -12,9 +12,6 @@
 #include "tools/commands/common/time_argument.hpp"
 #include "tools/shell/formats.hpp"
 
-/// The executable's own definition is in one object file with its `main`.
-void troupe::tools::complain(const std::string&) {}
-
 namespace troupe::testing {
 namespace {
 
