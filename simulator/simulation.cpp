@@ -88,7 +88,7 @@ class run_of_one_seed {
     nodes_.step();
     ++steps_;
     status_.poll();
-    if (world_.broken()) throw *world_.broken();
+    if (world_.broken()) throw *world_.broken();  // NOLINT(bugprone-exception-copy-constructor-throws)
   }
 
   void phases() {

@@ -86,7 +86,7 @@ script::script(stage& actors, const script_setup& setup, std::uint64_t seed)
 void script::step() {
   nodes_.step();
   status_.poll();
-  if (world_.broken()) throw *world_.broken();
+  if (world_.broken()) throw *world_.broken();  // NOLINT(bugprone-exception-copy-constructor-throws)
   if (world_.now_ms() < next_supervision_ms_) return;
   next_supervision_ms_ = world_.now_ms() + supervision_interval_ms;
   for (const auto id : nodes_.ids())
