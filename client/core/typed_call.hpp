@@ -114,7 +114,7 @@ class typed_answer : public typed_reply<Reply> {
  private:
   static const reply& checked(const reply& encoded) {
     std::string_view bytes = encoded.bytes;
-    if (take_struct_id(bytes) == capnp::typeId<Reply>()) return encoded;
+    if (take_struct_id(bytes) == capnp::typeId<Reply>()) return encoded;  // NOLINT(bugprone-return-const-ref-*)
     throw failure(static_cast<std::int32_t>(zk::err::system_error), "ask", {},
                   "the actor's answer is not the reply of this typed_ask: let the actor answer with troupe::questions");
   }
