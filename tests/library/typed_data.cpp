@@ -5,6 +5,7 @@
 #include <format>
 #include <limits>
 #include <nlohmann/json.hpp>
+#include <troupe/plugin.hpp>
 #include <troupe/plugin_testing.hpp>
 
 #include "tests/parsers/random_input.hpp"
