@@ -116,8 +116,8 @@ class survey_run {
     if (std::ranges::any_of(answers_, &status::node_answer::withholds_status))
       throw unknown_state(
           "the state of the ensemble is unknown: a node answers, but its `four-letter-words` lacks diag. Add that "
-          "word, "
-          "or run this command on the machine of a running node, as root or as the node's user and without --server");
+          "word, or run this command on the machine of a running node, as root or as the node's user and without "
+          "--server");
     if (knows_processes()) return;
     const auto zookeeper = std::ranges::find(answers_, true, &status::node_answer::is_zookeeper);
     if (zookeeper != answers_.end()) throw unknown_state("no Troupe node answers: " + zookeeper->problem);
@@ -145,7 +145,7 @@ class survey_run {
   status::ensemble_view configured_view() const {
     status::ensemble_view view{.name = named_.name, .now_ms = access_.now_ms(), .members = named_.members};
     if (knows_processes() || status::best_informed(answers_) != nullptr) return view;
-    view.members = with_ports_like(named_.nodes.at(0), view.members);
+    if (!named_.nodes.empty()) view.members = with_ports_like(named_.nodes.front(), view.members);
     return view;
   }
 
