@@ -191,7 +191,8 @@ class EverySubcommand(secured.SecuredTest):
             self.troupe("undelete", path, *way, *source, prints="1 created")
             self.troupe("undelete", kept, "--copy", *way, *source, prints="1 as they were")
 
-    @runs("backup now", "backup list", "backup verify", "backup prune", "backup pin", "backup unpin", "backup init", "restore", "recover")
+    @runs("backup now", "backup list", "backup verify", "backup prune", "backup pin", "backup unpin", "backup init", "backup retire",
+          "restore", "recover")
     def test_backups(self):
         harness.wait_until((self.repository / "proof.json").exists, "the first backup is verified")
         for node in self.ensemble.nodes:
@@ -206,6 +207,7 @@ class EverySubcommand(secured.SecuredTest):
                 self.troupe("backup pin", name, prints="pinned")
                 self.troupe("backup unpin", name, prints="unpinned")
                 self.troupe("backup init", prints="exists already")
+                self.troupe("backup retire", listing["timelines"][0]["name"], prints="is the only current timeline", code=2)
             # Both ask every node at its peer port.
             self.troupe("restore", self.config(node), "--replace", "--dry-run", prints="let the reachable nodes copy them")
             self.troupe("recover", self.config(node), "--dry-run", prints="a quorum serves, with nodes 1, 2, 3", code=1)
