@@ -87,8 +87,10 @@ void ensemble::check_apart(const node& from, const node& to, const zab::message&
   const bool involves_stray = from.lineage != to.lineage && std::min(from.lineage, to.lineage) >= current_;
   // A node may send its FollowerInfo before it has handled the leader's introduction, and so before it knows the ensemble id.
   const bool accepts_epoch = std::holds_alternative<zab::ack_epoch>(m.body) && from.zab->last_logged() == 0;
+  // A leader sends no introduction until it has committed its first members record. The node then learns the id from that record.
+  const auto known_id = from.zab->members().identity.id;
   if ((joins || accepts_epoch) && involves_stray && to.up && (!is_stray(to.id) || may_join_stray(from, to)) &&
-      from.zab->members().identity.id == to.zab->members().identity.id) {
+      (known_id == to.zab->members().identity.id || (known_id == 0 && accepts_epoch))) {
     observer_of(to).on_other_machine(from.id, observer_of(from).view_of(from.id));
     at(from.id).lineage = to.lineage;
     if (is_stray(to.id)) world_.count("stray followed");
