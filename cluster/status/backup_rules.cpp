@@ -94,7 +94,9 @@ finding forked_backups(const std::string& other, node_id id, const node_commands
                 "another ensemble has the timeline " + other +
                     " in the repository; the backups go on, but a restore needs --timeline"};
   found.remedies = {
-      {"Compare the timelines. A clone needs its own repository, or no key `backup`.", node.for_node("backup list")},
+      {"Compare the timelines. The other one may be a clone's, which needs its own repository or no key `backup`. It "
+       "may also be this ensemble's own, from before a revert, an import or a move of all nodes.",
+       node.for_node("backup list")},
       {"If these nodes have lost their data and started empty, restore the other timeline. This prints the plan; "
        "without --dry-run it restores, and gives up the writes since that start.",
        node.for_node("restore --replace --dry-run --timeline=" + other),
