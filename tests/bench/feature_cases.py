@@ -173,6 +173,16 @@ def limits(site: Site) -> None:
             site.troupe("limit " + subcommand, node, "limit", subcommand, *words, server(node), "--auth=" + zoo_servers.SUPERUSER)
 
 
+@times("raise-feature-level")
+def feature_level(site: Site) -> None:
+    with site.ensemble(settings={"max-feature-level": 9}) as node:
+        node.down()
+        node.configure(1, {"max-feature-level": None})
+        node.restart(1)
+        node.wait_for_all()
+        site.troupe("raise-feature-level", node, "raise-feature-level", config(node), "--auth=" + zoo_servers.SUPERUSER)
+
+
 @times("down", "up", "node", "log", "tree", "diff", "check", "export --data", "export --zookeeper", "import --zookeeper", "migrate in")
 def stopped_node(site: Site) -> None:
     with site.ensemble() as node:
@@ -238,6 +248,16 @@ def many_backups(site: Site) -> None:
             site.troupe(f"backup {subcommand}", None, "backup", subcommand, newest, f"--repository={repository}")
         site.troupe("backup prune", None, "backup", "prune", "--keep=1", f"--repository={repository}")
         site.troupe("backup init", None, "backup", "init", config(node), '--set=backup={to="%s"}' % site.new_folder())
+
+
+@times("backup retire")
+def two_timelines(site: Site) -> None:
+    repository = site.new_folder()
+    harness.new_repository(repository)
+    for _ in range(2):
+        with site.ensemble() as node:
+            node.tool("backup", "now", config(node), f'--set=backup={{to = "{repository}"}}')
+    site.troupe("backup retire", None, "backup", "retire", "original", f"--repository={repository}")
 
 
 @times("transfer-leader", "member check", "member remove", "member add", "member promote", "member address", "member sync",
