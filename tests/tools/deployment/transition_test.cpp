@@ -67,6 +67,13 @@ TEST_CASE("a secret that the new files waive stays, as an optional one, during t
   CHECK(plan_transition(planned.access, after).access == planned.access);
 }
 
+TEST_CASE("a secret whose line was only deleted gets no transition, so the peers refuse the new files") {
+  const shared_access after{.backup_keys = {"key"}};
+  const auto planned = plan_transition({.secret = "old", .requires_secret = true, .backup_keys = {"key"}}, after);
+  CHECK(planned.access == after);
+  CHECK(planned.manual_steps.starts_with("To turn the secret off"));
+}
+
 TEST_CASE("a rotation that has begun can be taken back, but not overtaken") {
   const shared_access rotating{.secret = "new", .alternative = "old"};
   const auto back = plan_transition(rotating, {.secret = "old"});
