@@ -20,7 +20,8 @@ class Story(InPlaceTest):
         machines = self.boot(*HOSTS)
         machines.nodes = list(VOTERS)
         zookeeper_machines.install_debian(machines)
-        machines.install_troupe(*VOTERS, 4)
+        # The last machine decides who owns /backups, and on zoo4, which has no ZooKeeper, the user troupe has another id.
+        machines.install_troupe(4, *VOTERS)
         self.take_lock()
         _, migrate = self.lines_of("Steps")
         for node in VOTERS:

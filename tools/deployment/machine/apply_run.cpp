@@ -231,10 +231,12 @@ class apply_run {
     // The outage of a repository that is already in use must not block other changes, such as a renewal.
     if (std::ranges::none_of(wanted_.settings, is_changed))
       report_.warnings.push_back(error);
-    else if (changes("backup.to") && init_repository(true).empty())
-      report_.missing_repository = error;
-    else
+    else if (!changes("backup.to"))
       report_.errors.push_back(error);
+    else if (const auto failure = init_repository(true); !failure.empty())
+      report_.errors.push_back(error + "\n" + failure);
+    else
+      report_.missing_repository = error;
   }
 
   void check_new_files() {
