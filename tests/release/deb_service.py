@@ -80,14 +80,16 @@ class DebService(ServicePackage, MachinesTest, UnderWrites):
         self.sh(1, "dpkg --install /share/former.deb")
         self.sh(1, "openssl rand -hex 32 | install -m 640 -g troupe /dev/stdin /etc/peer-secret")
         self.add_key('peer-secret = "/etc/peer-secret"')
-        self.sh(1, "systemctl start troupe && troupe cli create /a kept")
+        self.sh(1, "systemctl start troupe")
+        machines.wait_for_output(1, "troupe cli ls /", "zookeeper")
+        self.sh(1, "troupe cli create /a kept")
         describe = f"ls -A /etc/troupe && stat --format='%i %a %U %y %z' {NODE_CONF} && cat {NODE_CONF}"
         before = self.sh(1, describe)
         for name in "new", "former", "new", "next", "former", "next":
             self.sh(1, f"dpkg --install /share/{name}.deb")
             self.assertEqual(self.sh(1, describe), before, name)
             self.sh(1, f"test /proc/{self.main_pid()}/exe -ef /usr/bin/troupe")
-            self.assertIn("kept", self.sh(1, "troupe cli get /a"))
+            machines.wait_for_output(1, "troupe cli get /a", "kept")
         self.assertIn("from 9 to 10", self.sh(1, "troupe raise-feature-level"))
         self.sh(1, "apt-get purge -y troupe && test ! -e /etc/troupe")
 
