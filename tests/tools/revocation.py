@@ -327,7 +327,10 @@ class TroupeCerts(harness.CommandTest):
 
     def test_in_a_directory_of_init_only_nodes_can_act_as_servers(self):
         self.troupe("init", "zoo1")
-        self.troupe("certs", "billing", "zoo1")
+        self.troupe("certs", "billing")
+        code, _, errors = harness.run("certs", "--dir=prod", "zoo1", cwd=self.dir)
+        self.assertEqual(code, 0, errors)
+        self.assertIn("no setting names zoo1.pem", errors)
         self.troupe("certs", "--server-auth", "offering")
         files = "admin.pem", "app.pem", "billing.pem", "offering.pem", "zoo1.pem", "nodes/zoo1/node.pem"
         self.assertEqual(self.allows("sslserver", *files), [False, False, False, True, True, True])
