@@ -27,6 +27,8 @@ class Rounds(MachinesTest, UnderWrites):
         secured = (machines.home / "prod/common.conf").read_text()
         self.set_settings(re.sub(rf"(?m)^({'|'.join(PEER_KEYS)}) = .*\n", "", secured) + "peer-secret-required = false\n")
         self.admin(DEPLOY)
+        self.set_settings(secured.replace('"/backups"', '"/usr/backups"'))
+        self.assertRegex(self.admin(DEPLOY, succeeds=False), "(?s)/usr/backups.*repository was not created.*nothing was changed")
         with self.writes(self.connect("admin")):
             self.turn_on_the_secret_and_tls(secured)
             self.turn_the_secret_off_and_on(secured)
@@ -73,7 +75,8 @@ class Rounds(MachinesTest, UnderWrites):
     def turn_the_secret_off_and_on(self, secured):
         without = re.sub(r"(?m)^peer-secret = .*\n", "", secured)
         self.set_settings(without)
-        self.assertRegex(self.admin(DEPLOY, succeeds=False), "(?s)To turn the secret off.*nothing was changed")
+        for options in "", " --no-peers":
+            self.assertRegex(self.admin(DEPLOY + options, succeeds=False), "(?s)To turn the secret off.*nothing was changed")
         for settings in without, secured:
             self.set_settings(settings + "peer-secret-required = false\n")
             self.assertIn("Round 2 of 2", self.admin(DEPLOY))

@@ -40,7 +40,7 @@ TEST_CASE("a transition works with the nodes before and after it, or names the s
       const auto planned = plan_transition(before, after);
       const bool turns_off =
           (before.requires_secret && after.secret.empty()) || (before.requires_tls && !after.has_tls);
-      CHECK(planned.manual_steps.empty() != turns_off);
+      CHECK((planned.drops_secret || !planned.manual_steps.empty()) == turns_off);
       CHECK(planned.lacks_backup_key);
       if (turns_off) continue;
       CHECK(work_together(before, planned.access));
@@ -61,17 +61,17 @@ TEST_CASE("a secret that the new files waive stays, as an optional one, during t
   const shared_access before{.secret = "old", .requires_secret = true, .backup_keys = {"key"}};
   const shared_access after{.backup_keys = {"key"}, .waives_secret = true};
   const auto planned = plan_transition(before, after);
-  CHECK(planned.manual_steps.empty());
+  CHECK_FALSE(planned.drops_secret);
   CHECK(work_together(before, planned.access));
   CHECK(work_together(planned.access, after));
   CHECK(plan_transition(planned.access, after).access == planned.access);
 }
 
-TEST_CASE("a secret whose line was only deleted gets no transition, so the peers refuse the new files") {
+TEST_CASE("a secret whose line was only deleted is reported, and gets no transition") {
   const shared_access after{.backup_keys = {"key"}};
   const auto planned = plan_transition({.secret = "old", .requires_secret = true, .backup_keys = {"key"}}, after);
   CHECK(planned.access == after);
-  CHECK(planned.manual_steps.starts_with("To turn the secret off"));
+  CHECK(planned.drops_secret);
 }
 
 TEST_CASE("a rotation that has begun can be taken back, but not overtaken") {

@@ -48,10 +48,9 @@ transition plan_transition(const shared_access& installed, const shared_access& 
   result.access.requires_tls = wanted.requires_tls && installed.requires_tls;
   keep_former_secret(installed, result);
   keep_former_backup_key(installed, result);
-  // A deleted line must not open the peer port, so the operator has to ask for each of these steps.
-  if (installed.requires_secret && wanted.secret.empty() && !wanted.waives_secret)
-    result.manual_steps = "To turn the secret off, replace the line `peer-secret` by `peer-secret-required = false`";
-  else if (!installed.secret.empty() && wanted.secret.empty())
+  // A line that was deleted by mistake must not open the peer port, so the operator has to ask for that.
+  result.drops_secret = installed.requires_secret && wanted.secret.empty() && !wanted.waives_secret;
+  if (!result.drops_secret && !installed.secret.empty() && wanted.secret.empty())
     keep_removed_secret(installed, result);
   if (installed.requires_tls && !wanted.has_tls)
     result.manual_steps =

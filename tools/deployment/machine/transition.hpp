@@ -27,6 +27,7 @@ struct transition {
   shared_access access{};         ///< equal to the wanted one if this machine needs no transition
   bool lacks_backup_key = false;  ///< the installed files cannot read what the new files would write
   std::string manual_steps{};     ///< for a change that no transition covers
+  bool drops_secret = false;      ///< the new files lack the required secret, and do not waive it
 };
 
 transition plan_transition(const shared_access& installed, const shared_access& wanted);

@@ -86,6 +86,11 @@ void describe_transition(const std::filesystem::path& source, machine_report& re
   report.has_transition = planned.access != wanted;
   report.lacks_backup_key = planned.lacks_backup_key;
   report.manual_steps = planned.manual_steps;
+  if (!planned.drops_secret) return;
+  report.peer_refusals.clear();  // They have the same cause.
+  report.errors.emplace_back(
+      "the node requires a peer secret, and the new files have none. To turn the secret off, replace the line "
+      "`peer-secret` by `peer-secret-required = false`");
 }
 
 void write_transition(const std::filesystem::path& source, const std::filesystem::path& target) {
