@@ -366,13 +366,17 @@ void worker::on_ended(const pruning&) { listing_wanted_ = true; }
 
 void worker::on_ended(const restore_test& test) {
   ledger_.on_test_ended(test.outcome(), test.passed_ms());
-  listing_wanted_ = !test.outcome() || !test.restored().problem.empty() || !ledger_.listing().corrupted.empty();
+  listing_wanted_ |= !test.outcome() || !test.restored().problem.empty() || !ledger_.listing().corrupted.empty();
 }
 
 void worker::on_ended(const lease_renewal& renewal) {
   auto& failures = at(lane::lease).failures;
   failures = renewal.failure() ? failures + 1 : 0;
   if (failures == 1) log(severity::warning, "cannot renew the lease in the repository: " + renewal.failure()->text);
+  // Only this lease protects a retired timeline, so its successor may have pruned it since the listing.
+  const auto& all = ledger_.listing();
+  const auto own = all.timelines.find(all.series);
+  listing_wanted_ |= failures == 0 && own != all.timelines.end() && own->second.is_retired();
 }
 
 // ---- problems

@@ -6,6 +6,7 @@
 #include "persistence/backup/operations/recovery.hpp"
 #include "persistence/backup/ownership/own_history.hpp"
 #include "persistence/backup/ownership/timelines.hpp"
+#include "persistence/backup/repository/retention.hpp"
 #include "persistence/directory/small_files.hpp"
 #include "tests/persistence/backup/kept_node.hpp"
 #include "tests/persistence/backup/test_environment.hpp"
@@ -161,6 +162,26 @@ TEST_CASE_FIXTURE(original_and_copy, "a clone does not prune what a running orig
   CHECK(kept.prune({.keep = 1}, now_ms).empty());
   let_lease_expire();
   CHECK(kept.prune({.keep = 1}, now_ms).size() == 2);
+}
+
+TEST_CASE_FIXTURE(original_and_copy, "an original that returns replaces the files that its clone was just pruning") {
+  lead_epoch(*this, 3, 30, 2);
+  lead_epoch(copy, 3, 30, 2);
+  archive(*this);
+  let_lease_expire();
+  clone_record();
+  lead_epoch(copy, 4, 41, 1);
+  archive(copy);
+  const auto all = kept.list();
+  const auto planned = plan_retention(all, {.keep = 1}, now_ms);
+  REQUIRE_FALSE(planned.unneeded_log.empty());
+  driven_worker returned(kept, data.path, settings, around, env.records[data.path]);
+  around.report = [](const archive_state&) {};
+  returned.work(last());
+  for (const auto& file : planned.unneeded_log) kept.remove(file);
+  for (int step = 0; step < 3; ++step) returned.work(last());
+  CHECK(returned.state().archived == last());
+  CHECK(restores(*this, "original"));
 }
 
 TEST_CASE_FIXTURE(original_and_copy, "retention catches up when the lease from before a reboot has expired") {
