@@ -69,6 +69,9 @@ repository_view view_repository(environment& env, const std::filesystem::path& c
     const auto& base = all.bases.back();
     view.end = {base.timeline, base.history, base.epochs, base.epoch, all.end_of(base)};
     if (listing != nullptr) *listing = all;
+  } catch (const several_heads& e) {
+    view.problem = e.what();
+    view.is_forked = true;
   } catch (const std::runtime_error& e) {
     view.problem = e.what();
   }

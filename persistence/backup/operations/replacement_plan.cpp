@@ -147,6 +147,8 @@ void choose_source(replacement_plan& plan, const repository_view& repository, re
     throw invalid_request(
         "this node has used a backup repository, which may have later transactions, but the command names "
         "none. Nothing was changed; name it with --repository=WHERE, or accept the loss with --use=data");
+  if (repository.is_forked)
+    throw several_heads(repository.problem + ". With --use=data, this command ignores the repository");
   if (!repository.problem.empty())
     throw persistence::storage_error(
         "the repository cannot be read, and may have later transactions than the nodes: " + repository.problem +

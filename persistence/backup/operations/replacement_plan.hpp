@@ -43,6 +43,7 @@ struct repository_view {
   bool named = false;
   bool remembered = false;  ///< a data directory has used a repository
   std::string problem{};    ///< why it cannot be read
+  bool is_forked = false;   ///< the problem is that the operator has to choose a timeline
   orders::position end{};   ///< of what can be restored
   zxid_t once_held = 0;     ///< the last transaction that was archived, restorable or not
   known_epoch last_epoch{};

@@ -57,6 +57,8 @@ TEST_CASE_FIXTURE(planned_ensemble, "a recovery has the same guards for a stoppe
   holds_for_both([](replacement_input& one) { one.directory.fenced_by = 2; }, "is fenced");
   holds_for_both([](replacement_input& one) { one.repository.remembered = true; }, "--repository=");
   holds_for_both([](replacement_input& one) { one.repository = {.named = true, .problem = "gone"}; }, "cannot be read");
+  holds_for_both([](replacement_input& one) { one.repository = {.named = true, .problem = "two", .is_forked = true}; },
+                 "two. With --use=data");
   holds_for_both([](replacement_input& one) { one.repository = {.named = true, .once_held = make_zxid(1, 6)}; },
                  "once reached");
   holds_for_both([](replacement_input& one) { one.repository = {.named = true, .end = {.mark = "other", .last = 1}}; },
