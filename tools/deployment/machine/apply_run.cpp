@@ -223,7 +223,10 @@ class apply_run {
     if (is_dry_run) job.arguments.emplace_back("--dry-run");
     const auto result = actors::run_as_service(job);
     if (!result) return std::format("the backup repository has not answered within {} seconds", job.timeout_s);
-    return result->exit_code == 0 ? "" : result->errors + "the backup repository was not created";
+    if (result->exit_code == 0) return {};
+    constexpr std::string_view prefix = "troupe: ";  // The caller prints its own.
+    return result->errors.substr(result->errors.starts_with(prefix) ? prefix.size() : 0) +
+           "the backup repository was not created";
   }
 
   void add_repository_error(const std::string& error) {
