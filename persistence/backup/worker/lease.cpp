@@ -15,14 +15,14 @@ namespace {
 constexpr std::int64_t shortest_renewal_interval_ms = 1000;
 constexpr std::int64_t longest_renewal_interval_ms = 10'000;
 
+}  // namespace
+
 void write_lease(task_host& host, const lease_renewal::request& wanted) {
   const auto timeline = persistence::read_directory(wanted.node.data, *wanted.node.on).mark->text();
   const auto now_ms = host.now_ms();
   const lease_record lease{timeline, now_ms, now_ms + wanted.duration_ms, wanted.token, wanted.members};
   host.repository().put_text(lease_name(wanted.series), to_json(lease, wanted.series));
 }
-
-}  // namespace
 
 member_addresses addresses_of(const zab::membership& list) {
   member_addresses all;

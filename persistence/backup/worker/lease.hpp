@@ -33,6 +33,7 @@ class lease_renewal final : public task {
   };
 
   explicit lease_renewal(request wanted) : request_(std::move(wanted)) {}
+  std::int64_t duration_ms() const { return request_.duration_ms; }
 
  private:
   bool step(task_host&) override;
@@ -40,6 +41,7 @@ class lease_renewal final : public task {
   request request_;
 };
 
+void write_lease(task_host&, const lease_renewal::request&);
 /// For a series that has no lease: writes the first one. False if another worker claims the series at the same time.
 bool claim_lease(task_host&, const lease_renewal::request&);
 

@@ -81,10 +81,12 @@ listing_check::finding listing_check::enter_timeline(task_host& host, std::optio
   if (!result_.operations) require_working_operations(host);
   if (result_.repository_id == 0) result_.repository_id = host.new_repository_id();
   if (!id) write_repository_id(repository, result_.repository_id);
-  if (admitted.adopts && request_.lease_ms != 0 &&
-      !claim_lease(host, {request_.node, 0, admitted.token, admitted.series, request_.lease_ms, request_.addresses}))
-    return enter_timeline(host, id, false);
+  const lease_renewal::request lease{request_.node,     0, admitted.token, admitted.series, request_.lease_ms,
+                                     request_.addresses};
+  if (admitted.adopts && request_.lease_ms != 0 && !claim_lease(host, lease)) return enter_timeline(host, id, false);
   if (admitted.new_timeline) {
+    // The lease is the first file of the timeline, because another worker may adopt a timeline that has none.
+    if (!admitted.adopts && request_.lease_ms != 0) write_lease(host, lease);
     if (admitted.series != 0 && admitted.token != request_.known.lease_token)
       log(severity::info, "the backups start a new timeline, as they do after a reboot of all machines or a restore");
     return finding::admitted;

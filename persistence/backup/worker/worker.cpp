@@ -373,10 +373,10 @@ void worker::on_ended(const lease_renewal& renewal) {
   auto& failures = at(lane::lease).failures;
   failures = renewal.failure() ? failures + 1 : 0;
   if (failures == 1) log(severity::warning, "cannot renew the lease in the repository: " + renewal.failure()->text);
-  // Only this lease protects a retired timeline, so its successor may have pruned it since the listing.
-  const auto& all = ledger_.listing();
-  const auto own = all.timelines.find(all.series);
-  listing_wanted_ |= failures == 0 && own != all.timelines.end() && own->second.is_retired();
+  if (failures != 0) return;
+  // While a timeline has no valid lease, the writer of another one may take it for ended, and prune it.
+  const bool had_expired = std::exchange(leased_until_ms_, renewed_ms_ + renewal.duration_ms()) <= now().now_ms;
+  listing_wanted_ |= had_expired && ledger_.listing().timelines.size() > 1 && !ledger_.state().base_name.empty();
 }
 
 // ---- problems

@@ -123,6 +123,7 @@ class worker {
   bool closes_gap_ = false;
   std::int64_t last_commit_ms_ = 0;
   std::int64_t renewed_ms_ = 0;
+  std::int64_t leased_until_ms_ = 0;  ///< by the last renewal that has succeeded
   bool lease_is_long_ = false;
   std::optional<std::int64_t> lags_since_ms_;
 

@@ -184,6 +184,20 @@ TEST_CASE_FIXTURE(original_and_copy, "an original that returns replaces the file
   CHECK(restores(*this, "original"));
 }
 
+TEST_CASE_FIXTURE(original_and_copy, "a new timeline has its lease before its first backup, so no clone adopts it") {
+  reboot(*this);
+  bool has_backed_up = false;
+  around.log = [&](const notice& line) {
+    if (!line.text.starts_with("base backup")) return;
+    has_backed_up = true;
+    const auto all = kept.list();
+    CHECK(all.series != 0);
+    CHECK(all.timelines.at(all.series).has_lease);
+  };
+  archive(*this);
+  CHECK(has_backed_up);
+}
+
 TEST_CASE_FIXTURE(original_and_copy, "retention catches up when the lease from before a reboot has expired") {
   settings.keep = 1;
   settings.when.every_ms = now_ms + 1;  // The next backup is the first of its period.
