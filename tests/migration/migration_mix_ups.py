@@ -101,6 +101,8 @@ class MixUps(MigrationCase):
     def test_files_that_a_rehearsal_has_left_in_a_copy_do_not_extend_the_history(self):
         single = "standaloneEnabled=false\ndigest.enabled=false"
         self.start_zookeeper(single, size=1)
+        # ZooKeeper deletes a log file that is still empty when a learner synchronizes, although it goes on writing to that file.
+        harness.close_client(clients.connect(self.zookeeper.connect))
         self.troupe.start()
         self.troupe.wait_until_ready()
         rehearsal = self.close_later(ZooKeeperEnsemble(single, size=1))
