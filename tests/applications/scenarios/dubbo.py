@@ -16,10 +16,11 @@ RELAY_PORTS, REPLACEMENT_PORTS = (7001, 7002), (7003, 7004)
 class Scenario(Application):
     version = "3.3.8"
     curator_version = "5.9.0"
+    undeclared_libraries: tuple[str, ...] = ("io.modelcontextprotocol.sdk:mcp:0.11.2",)  # Dubbo does not start without it.
 
     def install(self):
         libraries = packages.maven(f"org.apache.dubbo:dubbo:{self.version}", f"org.apache.curator:curator-x-discovery:{self.curator_version}",
-                                   *packages.SLF4J, without=("ch.qos.logback:*",))
+                                   *self.undeclared_libraries, *packages.SLF4J, without=("ch.qos.logback:*",))
         self.classpath = packages.javac(libraries, "Driver.java", "DubboProgram.java")
 
     def flags(self, name: str) -> tuple[str, ...]:

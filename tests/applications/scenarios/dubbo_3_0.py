@@ -11,6 +11,7 @@ from scenarios import dubbo
 class Scenario(dubbo.Scenario):
     version = "3.0.7"
     curator_version = "5.2.1"
+    undeclared_libraries = ()
     left_out = (*events.COMMON, *events.MIGRATIONS)
 
     def flags(self, name: str) -> tuple[str, ...]:
