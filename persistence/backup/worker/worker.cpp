@@ -374,7 +374,7 @@ void worker::on_ended(const lease_renewal& renewal) {
   failures = renewal.failure() ? failures + 1 : 0;
   if (failures == 1) log(severity::warning, "cannot renew the lease in the repository: " + renewal.failure()->text);
   if (failures != 0) return;
-  // While a timeline has no valid lease, the writer of another one may take it for ended, and prune it.
+  // While our lease was expired, the writer of another timeline may have pruned our files. A new listing shows that.
   const bool had_expired = std::exchange(leased_until_ms_, renewed_ms_ + renewal.duration_ms()) <= now().now_ms;
   listing_wanted_ |= had_expired && ledger_.listing().timelines.size() > 1 && !ledger_.state().base_name.empty();
 }

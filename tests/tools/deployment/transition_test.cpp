@@ -62,6 +62,7 @@ TEST_CASE("a secret that the new files waive stays, as an optional one, during t
   const shared_access after{.backup_keys = {"key"}, .waives_secret = true};
   const auto planned = plan_transition(before, after);
   CHECK_FALSE(planned.drops_secret);
+  CHECK(planned.manual_steps.empty());
   CHECK(work_together(before, planned.access));
   CHECK(work_together(planned.access, after));
   CHECK(plan_transition(planned.access, after).access == planned.access);

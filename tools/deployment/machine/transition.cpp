@@ -48,7 +48,7 @@ transition plan_transition(const shared_access& installed, const shared_access& 
   result.access.requires_tls = wanted.requires_tls && installed.requires_tls;
   keep_former_secret(installed, result);
   keep_former_backup_key(installed, result);
-  // A line that was deleted by mistake must not open the peer port, so the operator has to ask for that.
+  // Deleting `peer-secret` by mistake must not open the peer port, so the new files have to waive the secret.
   result.drops_secret = installed.requires_secret && wanted.secret.empty() && !wanted.waives_secret;
   if (!result.drops_secret && !installed.secret.empty() && wanted.secret.empty())
     keep_removed_secret(installed, result);
