@@ -5,6 +5,9 @@
 /// locks of the others. On full disks the transaction log keeps growing under creates and deletes, so there a session gets a
 /// deleted znode's charge back only at the end of the minute. Other sessions can use that room at once.
 ///
+/// Half of the reserve, and half of each share, is spare room, which the other small writes of blocked sessions may use too
+/// (blocked_sessions.hpp).
+///
 /// The reserve does not depend on free disk space: a node that has no room for it stops serving (disk_budget::lock_room_bytes).
 
 #include <cstdint>
@@ -31,7 +34,11 @@ class ephemeral_reserve {
   /// The reserve is at most a 32nd of the largest tree.
   void fit_to_tree_limit(std::uint64_t tree_limit_bytes) { tree_limit_bytes_ = tree_limit_bytes; }
   bool admits(session_id, std::span<const change_draft>) const;
-  /// Does nothing unless the change is a create.
+  /// Whether the changes fit into the spare room.
+  bool spares(session_id, std::span<const change_draft>) const;
+  /// An estimate of that, for a request that is not prepared yet.
+  bool may_spare(session_id, std::size_t request_bytes) const;
+  /// Does nothing unless the change is a create, setData or setACL.
   void charge(session_id, const change_draft&);
   /// Does nothing unless the change deletes a charged znode.
   void release(const change_draft&, bool is_disk_full);
@@ -47,12 +54,13 @@ class ephemeral_reserve {
   };
 
   std::uint64_t size_bytes() const;
+  bool fits(session_id, std::uint64_t bytes, std::uint64_t room_bytes) const;
   void refund_to_session(const znode_charge&);
 
   std::uint64_t tree_limit_bytes_ = UINT64_MAX;
   std::uint64_t used_bytes_ = 0;  ///< the charges of `znodes_`
   std::map<session_id, std::uint64_t> bytes_by_session_;
-  std::map<std::string, znode_charge, std::less<>> znodes_;
+  std::multimap<std::string, znode_charge, std::less<>> znodes_;
   std::vector<znode_charge> awaiting_refund_;
   std::int64_t last_refund_ms_ = 0;
 };

@@ -69,6 +69,7 @@ void preparation::start(const tree::database& db) {
   growth_.start(db);
   reserve_.clear();
   refused_pipelines_.clear();
+  blocked_sessions_.clear();
   txn_.clear();
   owners_.clear();
 }
@@ -162,7 +163,7 @@ void preparation::prepare(const request_view& request, std::int64_t now_ms, std:
     case service::open_session:
       return session(request, now_ms, out);
     case service::reconfigure:
-      if (refuse_early(request, room_need::ordinary, out)) return;
+      if (refuse_early(request, room_need::ordinary, now_ms, out)) return;
       return reconfigure(request, now_ms, out);
     case service::hand_over:
       return hand_over(request, out);
@@ -306,7 +307,7 @@ void preparation::single(const request_view& request, std::int64_t now_ms, std::
   jute::reader body(request.body);
   if (!decode(request.op, body, operation_)) return answer(request, err::marshalling_error, out);
   const auto need = need_of(request, {&operation_, 1});
-  if (refuse_early(request, need, out)) return;
+  if (refuse_early(request, need, now_ms, out)) return;
   // ZooKeeper looks at the flags of a create before the session, and clients see which error comes first.
   const bool creates = about(request.op).prepare == prepare_create;
   auto error = creates ? check_flags(operation_) : err::ok;
@@ -334,7 +335,7 @@ void preparation::multi(const request_view& request, std::int64_t now_ms, std::v
     return refuse_for_room(request, "the multi has too many operations for the free memory", out);
   }
   const auto need = need_of(request, operations_);
-  if (refuse_early(request, need, out)) return;
+  if (refuse_early(request, need, now_ms, out)) return;
   if (auto error = check_session(request); error != err::ok) return answer(request, error, out);
   pending_.begin();
   for (std::size_t i = 0; i < operations_.size(); ++i) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/work.hpp"
+#include "cluster/commit/blocked_sessions.hpp"
 #include "cluster/commit/ensemble_view.hpp"
 #include "cluster/commit/ephemeral_reserve.hpp"
 #include "cluster/commit/growth_limit.hpp"
@@ -149,7 +150,10 @@ class preparation {
     if (pending_.pending() == 0) limits_change_ = false;
   }
   /// A closeSession is applied.
-  void forget_owner(session_id s) { owners_.erase(s); }
+  void forget_owner(session_id s) {
+    owners_.erase(s);
+    blocked_sessions_.erase(s);
+  }
 
   /// The transaction that ends a change of members, which has begun for good.
   void end_member_change(const shared_bytes& transaction, std::vector<prepared>& out);
@@ -178,13 +182,15 @@ class preparation {
   enum class room_need : std::uint8_t {
     none,     ///< deletes, checks and sessions
     reserve,  ///< small creates of ephemeral znodes and containers
+    spare,    ///< other small writes of a blocked session, while the spare half of the reserve has room for them
     ordinary,
   };
   enum class admission : std::uint8_t { fits, from_reserve, refused };
   room_need need_of(const request_view&, std::span<const operation>) const;
+  bool may_use_spare_room(const request_view&) const;
   bool follows_refusal(const request_view&) const;
   /// True if the request has been answered.
-  bool refuse_early(const request_view&, room_need, std::vector<prepared>& out);
+  bool refuse_early(const request_view&, room_need, std::int64_t now_ms, std::vector<prepared>& out);
   /// Decides on the prepared changes, and answers the request if they are refused.
   admission admit(const request_view&, room_need, std::vector<prepared>& out);
   void count_in_reserve(session_id, admission);
@@ -256,6 +262,7 @@ class preparation {
   growth_limit growth_;
   ephemeral_reserve reserve_;
   refused_pipelines refused_pipelines_;
+  blocked_sessions blocked_sessions_;
   /// An enforced quota comes, goes or gets other limits. Only the database knows limits, and counts what is there for a new one: so
   /// requests wait until nothing is pending.
   bool limits_change_ = false;

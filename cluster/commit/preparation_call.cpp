@@ -80,7 +80,7 @@ void preparation::propose_call(const request_view& request, extension::outcome d
     need = room_need::none;
   else if (is_small && std::ranges::all_of(txn_.changes, is_delete_or_ephemeral_create))
     need = room_need::reserve;
-  if (done.error == err::ok && refuse_early(request, need, out)) return pending_.rollback();
+  if (done.error == err::ok && refuse_early(request, need, now_ms, out)) return pending_.rollback();
   if (done.error == err::ok && !txn_.changes.empty()) {
     txn_.result = std::move(done.text);
     return propose(request, now_ms, true, out, need);

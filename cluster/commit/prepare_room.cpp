@@ -30,10 +30,16 @@ preparation::room_need preparation::need_of(const request_view& request, std::sp
     if (!about(one.op).needs_space) continue;
     // Curator creates the parents of a lock as containers, which go away with their last child.
     const bool is_temporary = is_create(one) && (creates_ephemeral(one) || creates_container(one));
-    if (!is_temporary || request.body.size() > ephemeral_reserve::max_request_bytes) return room_need::ordinary;
+    if (!is_temporary || request.body.size() > ephemeral_reserve::max_request_bytes)
+      return may_use_spare_room(request) ? room_need::spare : room_need::ordinary;
     need = room_need::reserve;
   }
   return need;
+}
+
+bool preparation::may_use_spare_room(const request_view& request) const {
+  return blocked_sessions_.contains(request.session) && request.body.size() <= ephemeral_reserve::max_request_bytes &&
+         reserve_.may_spare(request.session, request.body.size());
 }
 
 bool preparation::follows_refusal(const request_view& request) const {
@@ -41,7 +47,8 @@ bool preparation::follows_refusal(const request_view& request) const {
 }
 
 /// This comes before the checks of the write, which could fail only because the refused write is missing.
-bool preparation::refuse_early(const request_view& request, room_need need, std::vector<prepared>& out) {
+bool preparation::refuse_early(const request_view& request, room_need need, std::int64_t now_ms,
+                               std::vector<prepared>& out) {
   const bool is_ordinary = need == room_need::ordinary;
   if (is_ordinary && space_low_)
     refuse_for_room(request, std::string(full_disks_reason), out);
@@ -51,6 +58,7 @@ bool preparation::refuse_early(const request_view& request, room_need need, std:
     refuse_for_room(request, std::string(full_memory_reason), out);
   else  // The client's node closes the connection, and the next connection can make this write.
     answer(request, zk::err::session_moved, out);
+  if (need == room_need::none || need == room_need::reserve) blocked_sessions_.add(request.session, now_ms);
   return true;
 }
 
@@ -58,8 +66,10 @@ preparation::admission preparation::admit(const request_view& request, room_need
   const bool lacks_space = space_low_ && need != room_need::none;
   if (!lacks_space && growth_.admits(txn_.changes)) return admission::fits;
   const bool may_use_reserve = need == room_need::reserve;
-  if (may_use_reserve && reserve_.admits(request.session, txn_.changes) && growth_.stays_below_ceiling(txn_.changes))
-    return admission::from_reserve;
+  const bool fits_reserve = may_use_reserve
+                                ? reserve_.admits(request.session, txn_.changes)
+                                : need == room_need::spare && reserve_.spares(request.session, txn_.changes);
+  if (fits_reserve && growth_.stays_below_ceiling(txn_.changes)) return admission::from_reserve;
   if (!lacks_space) {
     refusal_ = growth_.refusal();
     ++memory_refusals_;
@@ -79,14 +89,18 @@ void preparation::count_in_reserve(session_id session, admission admitted) {
 }
 
 void preparation::refill_reserve(std::int64_t now_ms) {
-  if (!space_low_ && growth_.has_room_for(0)) reserve_.clear();
+  const bool has_room = !space_low_ && growth_.has_room_for(0);
+  if (has_room) reserve_.clear();
   reserve_.on_tick(now_ms);
+  blocked_sessions_.on_tick(now_ms, has_room);
 }
 
 void preparation::refuse_for_room(const request_view& request, std::string reason, std::vector<prepared>& out) {
   // Every client gets SYSTEMERROR for these, so their connections go on.
   const bool gets_error =
       request.op == zk::op::reconfig || request.op == zk::op::call || calls(request.op, request.body);
+  if (!gets_error && blocked_sessions_.gets_errors(request.session))
+    return answer(request, refused_alone, out, std::move(reason));
   if (!gets_error) refused_pipelines_.add(request.origin, request.pipeline);
   answer(request, zk::err::system_error, out, std::move(reason));
 }

@@ -11,6 +11,10 @@
 
 namespace troupe::commit {
 
+/// The leader's outcome for a write that it refuses without refusing the later writes of its pipeline. The client gets SYSTEMERROR,
+/// and never CONNECTIONLOSS. A node of 0.11.0 passes this code on, and clients know it as APIERROR.
+inline constexpr auto refused_alone = static_cast<zk::err>(-100);
+
 class refused_pipelines {
  public:
   static constexpr std::size_t max_per_node = 4096;

@@ -1,12 +1,15 @@
 """Locks, queues and the order of a connection's writes on three nodes whose disks or memory are full."""
 
 import struct
+import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 import harness
 import raw_client as raw
 from harness import PATIENCE_S, wait_until
-from kazoo.exceptions import ConnectionLoss, NodeExistsError
+from kazoo.exceptions import ConnectionLoss, NodeExistsError, SystemZookeeperError
 
 EPHEMERAL, SEQUENTIAL = 1, 2
 SYSTEM_ERROR, CONNECTION_LOSS = -1, -4
@@ -42,13 +45,29 @@ class FullEnsemble:
     def test_1_a_consumer_drains_a_queue_on_the_session_of_refused_producers(self):
         client = self.client(self.follower(), timeout=600)
         session = client.client_id
-        for item in client.get_children("/queue"):
-            refused = [client.create_async("/queue/n-", bytes(900_000), sequence=True) for _ in range(2)]
-            client.get(f"/queue/{item}")
-            for write in refused:
-                self.assertRaises(ConnectionLoss, write.get, timeout=PATIENCE_S)
-            client.retry(client.delete, f"/queue/{item}")
-        self.assertEqual((client.get_children("/queue"), client.client_id), ([], session))
+        items, is_drained = client.get_children("/queue"), threading.Event()
+
+        def produce():
+            while not is_drained.is_set():
+                with suppress(ConnectionLoss, SystemZookeeperError):
+                    client.create("/queue/n-", bytes(900_000), sequence=True)
+
+        def delete(item):
+            # Whatever the other threads do, a refused write comes first.
+            client.create_async("/queue/n-", bytes(900_000), sequence=True)
+            with suppress(ConnectionLoss):
+                return client.delete(f"/queue/{item}")
+
+        with ThreadPoolExecutor(4) as threads:
+            producers = [threads.submit(produce) for _ in range(4)]
+            try:
+                for item in items:
+                    wait_until(lambda item=item: delete(item), "the item is deleted")
+            finally:
+                is_drained.set()
+        for producer in producers:
+            producer.result()
+        self.assertEqual((client.retry(client.get_children, "/queue"), client.client_id), ([], session))
 
     def test_2_neither_a_delete_nor_an_ephemeral_create_follows_a_refused_write(self):
         reader = self.client(self.ensemble.wait_for_leader())

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/commit/operation.hpp"
+#include "cluster/commit/refused_pipelines.hpp"
 
 namespace troupe::commit {
 
@@ -21,9 +22,9 @@ void end_wait_for_room(connection& client, effects& fx) {
 
 }  // namespace
 
-void refused_writes::add(connection& client, std::uint64_t number, std::string_view reason, effects& fx) {
-  last_reason_ = reason.empty() ? "the ensemble's disks are nearly full" : reason;
-  if (wants_error(client)) return answer(client, number, zk::err::system_error, fx);
+void refused_writes::add(connection& client, std::uint64_t number, const reply_only& refusal, effects& fx) {
+  last_reason_ = refusal.body.empty() ? "the ensemble's disks are nearly full" : refusal.body;
+  if (wants_error(client) || refusal.error == refused_alone) return answer(client, number, zk::err::system_error, fx);
   // The end of the session may overtake.
   const bool is_overtaken = number < client.last_committed_request;
   // ClickHouse gives up its session if a reply is late.

@@ -6,7 +6,7 @@
 /// so that the reads behind it get through. Kafka retries without a pause, so that reply waits for the next tick.
 ///
 /// No later write of that connection is applied. The leader has it closed at the first write that a new connection could make
-/// (prepare_room.cpp).
+/// (prepare_room.cpp, blocked_sessions.hpp).
 ///
 /// After its last retry Curator waits for a reconnect, and gives up its session if none comes within the session timeout. So the
 /// connection is also closed once its client has stopped retrying. It is not closed sooner, because the LeaderLatch of Curator before 5.4
@@ -44,8 +44,8 @@ class refused_writes {
   bool wants_error(const connection& client) const {
     return settings_.fails_refused_writes || client.takes_limit_errors();
   }
-  /// Answers request `number` of the connection's queue, now or later. `reason` is the leader's.
-  void add(connection&, std::uint64_t number, std::string_view reason, effects&);
+  /// Answers request `number` of the connection's queue, now or later.
+  void add(connection&, std::uint64_t number, const reply_only& refusal, effects&);
   /// Request `id` is about to be applied or answered. If it was on its way when an earlier write of its connection was refused, that
   /// write fails now, so that the reads between the two do not see the later one.
   void before_completion(std::uint64_t id, effects&);

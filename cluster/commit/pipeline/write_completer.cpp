@@ -8,6 +8,7 @@
 
 #include "cluster/commit/ask_by_create.hpp"
 #include "cluster/commit/call.hpp"
+#include "cluster/commit/refused_pipelines.hpp"
 #include "cluster/commit/results.hpp"
 #include "cluster/members/members_record.hpp"
 #include "schema/settlement.hpp"
@@ -85,11 +86,11 @@ void write_completer::release_first_outcome(effects& fx) {
   if (request.op == zk::op::create_session) return complete_session_request(*client, entry.number, outcome.error, fx);
   const auto call = call_reply_form_of(request);
   // A call or an actor may fail with the same code, and a membership change must not begin hours after it was asked for.
-  const bool lacks_room =
-      outcome.error == zk::err::system_error && !call && request.op != zk::op::ask && request.op != zk::op::reconfig;
+  const bool is_refusal = outcome.error == zk::err::system_error || outcome.error == refused_alone;
+  const bool lacks_room = is_refusal && !call && request.op != zk::op::ask && request.op != zk::op::reconfig;
   // The retries of applications would flood the audit log.
   if (!lacks_room || refused_.wants_error(*client)) audit_.record_outcome(*client, request, outcome, fx);
-  if (lacks_room) return refused_.add(*client, entry.number, outcome.body, fx);
+  if (lacks_room) return refused_.add(*client, entry.number, outcome, fx);
   replies_.complete(*client, entry.number, after_reply_to(request.op), fx, [&](jute::writer& out) {
     if (request.op == zk::op::ask) return write_answer(out, request, replica_.zxid(), outcome.error, outcome.body);
     if (call) return write_call_outcome(out, request.xid, replica_.zxid(), *call, outcome.error, outcome.body);
