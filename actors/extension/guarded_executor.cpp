@@ -101,6 +101,7 @@ class guarded_executor::batch : public std::enable_shared_from_this<batch> {
       while (next != nullptr) {
         auto result = run_handler(*next);
         if (!result) return;
+        count_work(work_between_clock_readings);  // Nothing counts what a handler computes, so the clock must be read.
         next = executor_.skip_suspended(proceed_(std::move(*result)), proceed_);
       }
     } catch (...) {

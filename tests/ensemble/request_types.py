@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import shutil
+import struct
 import subprocess
 import sys
 import tempfile
@@ -215,6 +216,18 @@ class Plugins(harness.EnsembleTest):
             self.assertIsNone(client.exists("/thrown"))
             self.assertIsNone(client.exists("/much0"))
             self.assertEqual(raw_call(client, "test.echo@2", b"{}"), "{two}{}")
+
+    def test_many_slow_calls_take_many_turns(self):
+        leader = self.ensemble.wait_for_all()
+        for node, name in (self.ensemble.followers()[0], "test.slow"), (leader, "test.slow-read"):
+            with raw.RawClient(self.ensemble.address(node), harness.PATIENCE_S) as client:
+                client.connect()
+                harness.four_letter_word(self.ensemble.address(leader), "srst")
+                request = struct.pack(">ii", 1, raw.CREATE) + raw.create_body("/zookeeper/call/" + name, b"{}")
+                client.send(raw.string(request) * 200)
+                self.assertEqual({client.reply(1)[0] for _ in range(200)}, {0})
+            # Each call counts at least 32 units.
+            self.assertLess(self.ensemble.fresh_metrics(leader)["largest_step_work"], 32 * 50)
 
     def test_the_log_says_what_went_wrong_in_a_handler(self):
         client = self.client()

@@ -26,7 +26,7 @@ namespace {
 constexpr std::size_t messages_per_resume = 128;  ///< an actor with more waits for its next turn in the queue
 constexpr int rounds_per_drain = 16;              ///< then sockets get their turn again
 constexpr int events_per_wait = 512;
-/// After this much work (base/work.hpp) a turn begins no further round. Each message has a new budget, so a chain of
+/// After this much work, or the time of a step (base/work.hpp), a turn begins no further round. Each message has a new budget, so a chain of
 /// messages could otherwise keep the thread from its sockets for `rounds_per_drain` budgets of each actor.
 constexpr std::uint64_t work_per_drain = 40'000;
 
@@ -303,8 +303,12 @@ void io_thread::run() {
     const io_thread* before = current_loop;
     in_this_thread(caf::actor_system& s, const io_thread* loop) : system(s) {
       system.thread_started(), current_loop = loop;
+      limit_time_of_steps(true);
     }
-    ~in_this_thread() { current_loop = before, system.thread_terminates(); }
+    ~in_this_thread() {
+      limit_time_of_steps(false);
+      current_loop = before, system.thread_terminates();
+    }
   };
   {
     in_this_thread scope(system(), this);

@@ -216,8 +216,9 @@ TEST_CASE_FIXTURE(fixture, "a batch changes its thread only once, and its work c
   });
   CHECK(threads.size() == 1);
   CHECK_FALSE(threads.contains(std::this_thread::get_id()));
-  CHECK(work_seen == std::vector<std::uint64_t>{10, 20, 30});
-  CHECK(work_done() == work_before + 30);
+  constexpr auto each = 10 + work_between_clock_readings;
+  CHECK(work_seen == std::vector{each, 2 * each, 3 * each});
+  CHECK(work_done() == work_before + 3 * each);
 }
 
 TEST_CASE_FIXTURE(fixture, "a batch goes on without the handlers that do not return") {
@@ -236,7 +237,7 @@ TEST_CASE_FIXTURE(fixture, "a batch goes on without the handlers that do not ret
   CHECK(errors ==
         std::vector{err::ok, err::request_timeout, err::ok, err::system_error, err::request_timeout, err::ok});
   CHECK(results.back().text == "data");
-  CHECK(work_done() == work_before + 6);
+  CHECK(work_done() == work_before + 6 + 3 * work_between_clock_readings);
   CHECK(executor->stuck() == 2);
   release = true;
   release.notify_all();

@@ -55,6 +55,11 @@ std::string too_much(std::string_view request, request_context& c) {
   for (int i = 0;; ++i) c.create("/much" + std::to_string(i), "");
 }
 
+std::string slow(std::string_view, request_context&) {
+  std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  return "{}";
+}
+
 std::string whoami(std::string_view, request_context& c) {
   std::string out;
   for (auto& id : c.caller()) out += id.scheme + ":" + id.name + " ";
@@ -70,11 +75,12 @@ extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
     registry.add(std::make_shared<scripted>(about, std::move(h)));
   };
   add("test.echo", echo);
-  add(
-      "test.echo", [](auto r, auto& c) { return "{two}" + echo(r, c); }, false, 2);
+  add("test.echo", [](auto r, auto& c) { return "{two}" + echo(r, c); }, false, 2);
   add("test.throws", throws);
   add("test.loops", loops);
   add("test.touches", touches);
   add("test.too-much", too_much);
+  add("test.slow", slow);
+  add("test.slow-read", slow, true);
   add("test.whoami", whoami, true);
 }
