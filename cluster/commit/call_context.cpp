@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work.hpp"
 #include "cluster/commit/clickhouse/features.hpp"
 #include "schema/parent_acl.hpp"
 
@@ -96,7 +97,15 @@ std::optional<znode> reading_context::get(std::string_view path) {
   if (!n) return {};
   auto data = db_.data_of(*n);
   auto stat = db_.stat_of(*n);
+  count_work(work_of_bytes(data.size()));
   return znode{std::string(data), data.data() == nullptr, stat.version, stat.ephemeral_owner, stat.num_children};
+}
+
+std::optional<extension::znode_summary> reading_context::summary(std::string_view path) {
+  const auto* node = find(path);
+  if (node == nullptr) return std::nullopt;
+  const auto stat = db_.stat_of(*node);
+  return {{stat.version, stat.ephemeral_owner, stat.num_children, db_.data_of(*node).size()}};
 }
 
 bool reading_context::exists(std::string_view path) { return find(path) != nullptr; }
@@ -156,7 +165,14 @@ std::optional<znode> changing_context::get(std::string_view path) {
   auto n = look(path);
   if (!n.exists) return {};
   auto data = pending_.data_of(path, txn_);
+  count_work(work_of_bytes(data.size()));
   return znode{std::string(data), data.data() == nullptr, n.version, n.ephemeral_owner, n.children};
+}
+
+std::optional<extension::znode_summary> changing_context::summary(std::string_view path) {
+  const auto node = look(path);
+  if (!node.exists) return std::nullopt;
+  return {{node.version, node.ephemeral_owner, node.children, pending_.data_of(path, txn_).size()}};
 }
 
 bool changing_context::exists(std::string_view path) { return look(path).exists; }

@@ -8,11 +8,12 @@
 #include "cluster/commit/prepare_operation.hpp"
 #include "cluster/commit/transaction_builder.hpp"
 #include "cluster/extension/request_type.hpp"
+#include "cluster/extension/znode_summary.hpp"
 #include "cluster/tree/database.hpp"
 
 namespace troupe::commit {
 
-class counting_context : public extension::request_context {
+class counting_context : public extension::request_context, public extension::has_summaries {
  public:
   counting_context(const commit::caller& who, std::int64_t now_ms, const extension::description& about)
       : session_(who.session), creds_(who.creds.begin(), who.creds.end()), now_ms_(now_ms), about_(about) {}
@@ -44,6 +45,7 @@ class reading_context final : public counting_context {
       : counting_context(who, now_ms, about), db_(db), listed_(listed) {}
 
   std::optional<extension::znode> get(std::string_view path) override;
+  std::optional<extension::znode_summary> summary(std::string_view path) override;
   bool exists(std::string_view path) override;
   std::vector<std::string> children(std::string_view path) override;
   extension::child_names some_children(std::string_view path, const extension::child_choice&) override;
@@ -71,6 +73,7 @@ class changing_context final : public counting_context {
   void set_default_acl(zk::acl_list acl) { default_acl_ = std::move(acl); }
 
   std::optional<extension::znode> get(std::string_view path) override;
+  std::optional<extension::znode_summary> summary(std::string_view path) override;
   bool exists(std::string_view path) override;
   std::vector<std::string> children(std::string_view path) override;
   extension::child_names some_children(std::string_view path, const extension::child_choice&) override;

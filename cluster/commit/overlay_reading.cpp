@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <unordered_map>
+#include <utility>
 
 #include "base/work.hpp"
 #include "cluster/commit/overlay.hpp"
@@ -12,6 +13,8 @@
 namespace troupe::commit {
 
 namespace {
+
+constexpr std::size_t pending_znodes_per_work = 8;
 
 std::string_view view(bool there, capnp::Data::Reader d) {
   if (!there) return {};
@@ -50,11 +53,18 @@ std::string_view overlay::data_of(std::string_view path, const transaction_build
 
 std::vector<std::string> overlay::children_of(std::string_view path) const {
   std::vector<std::string> names, gone, out;
-  if (auto* n = db_->find(path)) {
+  const auto* n = db_->find(path);
+  if (n) {
     names.reserve(db_->child_count(*n));
     db_->for_each_child(*n, [&](std::string_view name) { names.emplace_back(name); });
   }
-  if (nodes_.contains(path)) {  // a change of its children leaves an entry of its own
+  // The search looks at every pending znode, so a walk over many znodes must not make it for each one.
+  const auto soon = look(path);
+  if (soon.children == 0) return {};
+  const bool has_same_children = n && soon.create_txn <= applied_ && soon.creates == db_->creates_of(*n) &&
+                                 std::cmp_equal(soon.children, names.size());
+  if (!has_same_children) {
+    count_work(nodes_.size() / pending_znodes_per_work);
     auto below = path == "/" ? std::string_view{} : path;
     for (auto& [child, entry] : nodes_)
       if (directly_below(child, below)) (entry.state.exists ? names : gone).push_back(child.substr(below.size() + 1));

@@ -2,10 +2,11 @@
 /// Shows a handler the tree as a client with a chroot sees it.
 
 #include "cluster/extension/without_chroot.hpp"
+#include "cluster/extension/znode_summary.hpp"
 
 namespace troupe::extension {
 
-class chroot_context final : public request_context, public has_chroot {
+class chroot_context final : public request_context, public has_chroot, public has_summaries {
  public:
   /// An empty root changes no path.
   chroot_context(request_context& to, std::string_view root) : to_(to), root_(root) {}
@@ -16,6 +17,7 @@ class chroot_context final : public request_context, public has_chroot {
   const limits& bounds() const override { return to_.bounds(); }
 
   std::optional<znode> get(std::string_view path) override { return to_.get(full(path)); }
+  std::optional<znode_summary> summary(std::string_view path) override { return get_summary(to_, full(path)); }
   bool exists(std::string_view path) override { return to_.exists(full(path)); }
   std::vector<std::string> children(std::string_view path) override { return to_.children(full(path)); }
   child_names some_children(std::string_view path, const child_choice& wanted) override {

@@ -1,6 +1,7 @@
 #include "cluster/extension/typed.hpp"
 #include "cluster/extension/types/data.hpp"
 #include "cluster/extension/types/shipped.hpp"
+#include "cluster/extension/znode_summary.hpp"
 #include "schema/request_types.capnp.h"
 
 namespace troupe::extension {
@@ -17,7 +18,7 @@ struct failure {
   std::int32_t version;
 };
 
-bool as_expected(const item& i, const std::optional<znode>& found) {
+bool as_expected(const item& i, const std::optional<znode_summary>& found) {
   if (i.getAbsent() || i.getAction() == action::CREATE) return !found;
   if (!found) return i.getAction() == action::PUT && i.getVersion() == -1;
   return i.getVersion() == -1 || i.getVersion() == found->version;
@@ -43,7 +44,7 @@ class bulk_update final : public typed_request_type<wire::BulkUpdateRequest, wir
     std::vector<failure> failed;
     for (std::uint32_t i = 0; i < items.size(); ++i) {
       check(items[i], i);
-      auto found = tree.get(view(items[i].getPath()));
+      auto found = get_summary(tree, view(items[i].getPath()));
       if (!as_expected(items[i], found)) failed.push_back({i, found.has_value(), found ? found->version : 0});
     }
     reply.setDone(failed.empty());

@@ -3,6 +3,7 @@
 #include "cluster/extension/typed.hpp"
 #include "cluster/extension/types/data.hpp"
 #include "cluster/extension/types/shipped.hpp"
+#include "cluster/extension/znode_summary.hpp"
 #include "schema/request_types.capnp.h"
 
 namespace troupe::extension {
@@ -14,7 +15,8 @@ using zk::err;
 struct found {
   std::string name;
   bool hidden = false;
-  znode node;
+  znode_summary node;
+  std::string data;  ///< empty unless it was asked for
 };
 
 class list final : public typed_request_type<wire::ListRequest, wire::ListReply> {
@@ -35,9 +37,8 @@ class list final : public typed_request_type<wire::ListRequest, wire::ListReply>
     for (auto& name : listed.names) {
       found f;
       f.name = name;
-      if (request.getWithData() || request.getWithStat()) look(tree, below(path, name), f);
-      auto data = request.getWithData() ? std::string_view(f.node.data) : std::string_view{};
-      if (!room.take(f.name, data, request.getAsText())) break;
+      if (request.getWithData() || request.getWithStat()) look(tree, below(path, name), request.getWithData(), f);
+      if (!room.take(f.name, f.data, request.getAsText())) break;
       page.push_back(std::move(f));
     }
     if (page.empty() && !listed.names.empty())
@@ -49,10 +50,14 @@ class list final : public typed_request_type<wire::ListRequest, wire::ListReply>
   }
 
  private:
-  static void look(request_context& tree, const std::string& path, found& f) {
+  static void look(request_context& tree, const std::string& path, bool with_data, found& f) {
     try {
-      auto n = tree.get(path);
-      f.node = n.value_or(znode{});
+      if (!with_data) {
+        f.node = get_summary(tree, path).value_or(znode_summary{});
+      } else if (auto node = tree.get(path)) {
+        f.node = summary_of(*node);
+        f.data = std::move(node->data);
+      }
     } catch (const request_failed& e) {
       if (e.code() != err::no_auth) throw;
       f.hidden = true;
@@ -63,12 +68,12 @@ class list final : public typed_request_type<wire::ListRequest, wire::ListReply>
     to.setName(f.name);
     to.setHidden(f.hidden);
     if (f.hidden) return;
-    if (request.getWithData()) put_data(to, f.node.data, request.getAsText());
+    if (request.getWithData()) put_data(to, f.data, request.getAsText());
     if (!request.getWithStat()) return;
     to.setVersion(f.node.version);
     to.setEphemeralOwner(f.node.ephemeral_owner);
     to.setChildren(f.node.child_count);
-    to.setDataLength(static_cast<std::uint32_t>(f.node.data.size()));
+    to.setDataLength(static_cast<std::uint32_t>(f.node.data_bytes));
   }
 };
 

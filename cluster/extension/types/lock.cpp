@@ -5,6 +5,7 @@
 #include "cluster/extension/types/data.hpp"
 #include "cluster/extension/types/lock_twin.hpp"
 #include "cluster/extension/types/shipped.hpp"
+#include "cluster/extension/znode_summary.hpp"
 #include "schema/request_types.capnp.h"
 
 namespace troupe::extension {
@@ -65,7 +66,7 @@ std::vector<contender> line_of(const std::vector<std::string>& names, const std:
 /// The entry of another identity may be unreadable. The caller's own entry never is: see `handle`.
 bool is_callers_entry(request_context& tree, const std::string& path) {
   try {
-    const auto entry = tree.get(path);
+    const auto entry = get_summary(tree, path);
     return entry && entry->ephemeral_owner == tree.session();
   } catch (const request_failed& failure) {
     if (failure.code() != err::no_auth) throw;
