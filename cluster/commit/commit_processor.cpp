@@ -82,7 +82,7 @@ struct commit_processor::impl {
   preparation preparer{config.max_request, types, config.enforces_quotas, config.max_ephemeral_bytes};
   audit_recorder audit{config.audits};
   flow::reply_ledger ledger;
-  subscription_service subscriptions{state};
+  subscription_service subscriptions{state, preparer.budget};
   connection_table connections{subscriptions};
   session_table sessions{config, clock, state, connections};
   authenticator authentication{config, connections, audit};
@@ -116,6 +116,16 @@ struct commit_processor::impl {
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
   delayed_zxid emptied_by{config.empty_container_ms};
   std::size_t first_task = 0;  ///< of `resume`
+  /// Waiting requests have spent the budget of a step, so only `resume` continues with them. Otherwise every event of one turn of the
+  /// I/O thread would run a slow call.
+  bool awaits_resume = false;
+
+  template <class F>
+  void unless_resume_is_awaited(F continue_requests) {
+    if (awaits_resume) return;
+    continue_requests();
+    awaits_resume = preparer.budget.is_spent();
+  }
 
   /// Leading: prepares the transactions that no client asks for.
   void clean_up(effects& fx) {
@@ -141,7 +151,7 @@ bool commit_processor::is_budget_spent() const { return impl_->preparer.budget.i
 bool commit_processor::wants_turn() const {
   return is_budget_spent() || impl_->connections.any_scheduled() || impl_->barrier.is_round_due() ||
          impl_->tenants.is_round_due() || impl_->memory.is_turn_due() || impl_->completer.is_outcome_due() ||
-         impl_->writes.has_new_calls();
+         impl_->writes.has_new_calls() || impl_->awaits_resume || impl_->reads.has_states_to_copy();
 }
 
 void commit_processor::resume(std::int64_t now_ms, effects& fx) {
@@ -149,14 +159,16 @@ void commit_processor::resume(std::int64_t now_ms, effects& fx) {
   parts.clock.set_wall_ms(now_ms);
   parts.completer.release_outcomes(fx);
   // Any of the tasks can spend the whole budget, so each is first in turn.
-  constexpr std::size_t tasks = 3;
+  constexpr std::size_t tasks = 4;
   parts.first_task = (parts.first_task + 1) % tasks;
   for (std::size_t i = 0; i < tasks; ++i) {
     const auto task = (parts.first_task + i) % tasks;
     if (task == 0) parts.router.resume_scheduled(fx);
     if (task == 1) parts.writes.drain_backlog(fx);
     if (task == 2) parts.clean_up(fx);
+    if (task == 3) parts.reads.copy_states(fx);
   }
+  parts.awaits_resume = is_budget_spent();
   parts.barrier.start_round_if_due(fx);
 }
 
@@ -203,8 +215,8 @@ void commit_processor::on_requests(const request_batch& batch, std::int64_t now_
         break;
     }
   }
-  if (parts.router.has_new_calls()) parts.router.resume_scheduled(fx);
-  if (parts.writes.has_new_calls()) parts.writes.drain_backlog(fx);
+  if (parts.router.has_new_calls()) parts.unless_resume_is_awaited([&] { parts.router.resume_scheduled(fx); });
+  if (parts.writes.has_new_calls()) parts.unless_resume_is_awaited([&] { parts.writes.drain_backlog(fx); });
   parts.barrier.start_round_if_due(fx);
 }
 
@@ -223,7 +235,7 @@ void commit_processor::on_forwarded(node_id from, const std::vector<forwarded_re
     else
       parts.writes.on_forwarded(from, request, fx);
   }
-  if (parts.writes.has_new_calls()) parts.writes.drain_backlog(fx);
+  if (parts.writes.has_new_calls()) parts.unless_resume_is_awaited([&] { parts.writes.drain_backlog(fx); });
 }
 
 void commit_processor::on_allowed_level(level_t to, std::int64_t now_ms, effects& fx) {
@@ -348,6 +360,7 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
     const auto& record = records[applied];
     look_ahead(parts.state.db(), records, record, [](auto& next) { return likely_path(next.payload); });
     const bool was_held = parts.state.hold().has_value();
+    parts.subscriptions.before_applying(record);
     parts.applier.apply(record, fx);
     if (was_held)
       parts.returning.on_applied(fx);
@@ -357,7 +370,7 @@ std::size_t commit_processor::on_committed(const log_records& records, effects& 
   parts.withdrawals.on_tree_changed(fx);
   parts.proposals.release_up_to(parts.state.zxid());
   parts.tenants.update_limits(fx);
-  parts.writes.drain_backlog(fx);
+  parts.unless_resume_is_awaited([&] { parts.writes.drain_backlog(fx); });
   parts.clean_up(fx);
   return applied;
 }
@@ -369,9 +382,8 @@ void commit_processor::on_replies(std::vector<reply_only> outcomes, effects& fx)
 }
 
 void commit_processor::on_state_wanted(conn_id conn, std::int64_t subscription, std::uint64_t serial, effects& fx) {
-  auto* client = impl_->connections.find(conn);
-  if (!client) return;  // disconnected meanwhile
-  if (!impl_->subscriptions.restart(*client, subscription, serial, fx.stream)) impl_->connections.close(*client, fx);
+  impl_->subscriptions.restart(conn, subscription, serial);
+  impl_->reads.copy_states(fx);
 }
 
 std::optional<past_records_wanted> commit_processor::add_acls(past_records& past) {
@@ -436,6 +448,7 @@ void commit_processor::on_database(std::unique_ptr<tree::database> database, eff
     throw std::logic_error("commit: a checkpoint came while the node serves");
   // The checkpoint may contain writes that clients wait for, but it does not contain their replies.
   parts.roles.disconnect_all(fx);
+  parts.subscriptions.drop_states();
   parts.state.replace(std::move(database));
   parts.publisher.on_tree_replaced();
   parts.results.restart();

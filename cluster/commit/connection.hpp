@@ -124,6 +124,7 @@ struct connection {
   std::optional<std::size_t> awaited_bytes;                      ///< for that read, if known
   std::unordered_map<std::int64_t, subscription> subscriptions;  ///< by their numbers
   std::size_t subscription_path_bytes = 0;
+  bool awaits_state = false;  ///< the first state of a subscription is being copied; later frames wait for its reply
   bool may_have_persistent_watch = false;
   bool linearizable_reads = false;
   bool looks_for_keeper = false;  ///< it has asked for the znodes that announce Keeper's extensions

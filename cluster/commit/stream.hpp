@@ -94,7 +94,7 @@ struct subscription {
   zxid_t since = -1;
   bool with_data = true;
   std::uint64_t serial = 0;         ///< the node's own, never used twice: numbers are
-  std::vector<shared_bytes> state;  ///< since == 0, or of an item `state`: flat Notifications, in order
+  std::vector<shared_bytes> state;  ///< what it begins with, as of `since`: flat Notifications, in order
   bool ended = false;               ///< of an item `state`: it ends with them
   /// No subscription, but a ZooKeeper client that comes back: it is told of what happened since `since`, as far as the log
   /// has it, and the subscription ends where it begins.

@@ -27,12 +27,10 @@ acls_by_path acls_above(const database& db, std::string_view top) {
   return acls;
 }
 
-subtree_copy::subtree_copy(const database& db, std::string top, std::size_t max_held_bytes)
-    : top_(std::move(top)), zxid_(db.zxid()), max_held_bytes_(max_held_bytes), path_(top_) {
+subtree_copy::subtree_copy(const database& db, std::string top, std::size_t max_held_bytes, copy_extent extent)
+    : top_(std::move(top)), zxid_(db.zxid()), max_held_bytes_(max_held_bytes), extent_(std::move(extent)), path_(top_) {
   const auto* node = db.find(top_);
-  if (node == nullptr) return;
-  hold(db, top_, *node);
-  open(*node);
+  if (node != nullptr && hold(db, top_, *node)) open(*node);
 }
 
 const znode* subtree_copy::find_original(const database& db, std::string_view path) const {
@@ -40,11 +38,12 @@ const znode* subtree_copy::find_original(const database& db, std::string_view pa
   return node != nullptr && node->czxid <= zxid_ ? node : nullptr;
 }
 
-void subtree_copy::hold(const database& db, std::string path, const znode& node) {
-  const auto data = db.data_of(node);
+bool subtree_copy::hold(const database& db, std::string path, const znode& node) {
+  const auto data = extent_.with_data ? db.data_of(node) : std::string_view();
   count_work(work_of_copied_znode + work_of_bytes(path.size() + data.size()));
   held_bytes_ += sizeof(copied_znode) + path.size() + data.size();
   held_.push_back({std::move(path), std::string(data), db.stat_of(node), db.acl_of(node)});
+  return !extent_.includes_children || extent_.includes_children(held_.back().path, held_.back().acl);
 }
 
 void subtree_copy::open(const znode& node) {
@@ -77,18 +76,18 @@ std::vector<copied_znode> subtree_copy::take(const database& db, std::uint64_t w
     if (child.czxid > zxid_ || last.moved.contains(child.serial)) continue;
     auto path = path_ == "/" ? path_ : path_ + "/";
     path += child.name();
-    if (child.child_count() != 0) {
-      path_ = path;
-      open(child);
-      parent = &child;
-    }
-    if (copied_early_.erase(child.serial) == 0) hold(db, std::move(path), child);
+    const auto early = copied_early_.extract(child.serial);
+    const bool includes_children = early ? early.mapped() : hold(db, path, child);
+    if (!includes_children || child.child_count() == 0) continue;
+    path_ = std::move(path);
+    open(child);
+    parent = &child;
   }
   held_bytes_ = 0;
   return std::exchange(held_, {});
 }
 
-void subtree_copy::before_applying(const database& db, const log_records& records) {
+void subtree_copy::before_applying(const database& db, std::span<const log_record> records) {
   std::unordered_map<std::size_t, std::uint32_t> deletes_by_depth;
   for (const auto& record : records) {
     if (open_.empty()) return;
@@ -124,13 +123,14 @@ void subtree_copy::copy_before_change(const database& db, const znode& node) {
   if (child.slot >= visiting.next_slot || visiting.moved.contains(child.serial)) return;
   for (; !below_open_parent.empty(); below_open_parent.pop_back()) {
     const auto& next = *below_open_parent.back();
-    if (copied_early_.insert(next.serial).second) hold(db, db.path_of(next), next);
-    if (held_bytes_ <= max_held_bytes_) continue;
-    has_overflowed_ = true;
-    open_.clear();
-    held_.clear();
-    return;
+    const auto [early, is_new] = copied_early_.try_emplace(next.serial);
+    if (is_new) early->second = hold(db, db.path_of(next), next);
+    if (!early->second || held_bytes_ > max_held_bytes_) break;
   }
+  if (held_bytes_ <= max_held_bytes_) return;
+  has_overflowed_ = true;
+  open_.clear();
+  held_.clear();
 }
 
 }  // namespace troupe::tree

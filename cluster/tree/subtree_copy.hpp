@@ -5,7 +5,9 @@
 /// copied first. So the copy holds only those znodes and one step's result, however large the subtree is.
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -31,14 +33,20 @@ using acls_by_path = std::map<std::string, acl_ref>;
 /// Of the ancestors of `top` that exist.
 acls_by_path acls_above(const database&, std::string_view top);
 
+struct copy_extent {
+  bool with_data = true;
+  /// Whether the children of a znode are copied. It is asked about the znode as it was at the copy's zxid. Null: always.
+  std::function<bool(std::string_view path, const acl_ref&)> includes_children{};
+};
+
 class subtree_copy {
  public:
   /// `max_held_bytes` limits the znodes that wait for the next `take`.
-  subtree_copy(const database&, std::string top, std::size_t max_held_bytes);
+  subtree_copy(const database&, std::string top, std::size_t max_held_bytes, copy_extent = {});
 
   zxid_t zxid() const { return zxid_; }
   /// The database must apply all of these records before the next `take`, and no others.
-  void before_applying(const database&, const log_records&);
+  void before_applying(const database&, std::span<const log_record>);
   /// Returns the next znodes, after about so much work (base/work.hpp). Each znode comes once, and after its parent.
   std::vector<copied_znode> take(const database&, std::uint64_t work);
   bool is_complete() const { return open_.empty() && held_.empty() && !has_overflowed_; }
@@ -57,7 +65,8 @@ class subtree_copy {
 
   /// Null if there is no such znode, or if it was created after `zxid_`.
   const znode* find_original(const database&, std::string_view path) const;
-  void hold(const database&, std::string path, const znode&);
+  /// Returns whether the children of the znode are to be copied.
+  bool hold(const database&, std::string path, const znode&);
   void open(const znode&);
   void close();
   void copy_before_change(const database&, const znode&);
@@ -65,11 +74,12 @@ class subtree_copy {
   std::string top_;
   zxid_t zxid_;
   std::size_t max_held_bytes_;
+  copy_extent extent_;
   std::string path_;               ///< of the last open parent
   std::vector<open_parent> open_;  ///< from the top down
   std::unordered_map<std::uint64_t, std::size_t> depth_by_serial_;
-  std::unordered_set<std::uint64_t>
-      copied_early_;  ///< The serials of znodes that were copied before the walk reached them.
+  /// The serials of znodes that were copied before the walk reached them, each with the result of `hold`.
+  std::unordered_map<std::uint64_t, bool> copied_early_;
   std::vector<copied_znode> held_;
   std::size_t held_bytes_ = 0;
   bool has_overflowed_ = false;

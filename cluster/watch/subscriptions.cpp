@@ -183,13 +183,14 @@ bool subscriptions::state(conn_id id, subscription&& wanted, zxid_t position, de
   auto it = its_line->subscribers.find(wanted.number);
   if (it == its_line->subscribers.end() || it->second->serial != wanted.serial || !it->second->wants_state) return true;
   go_to(position);
+  const auto told = wanted.since > 0 ? wanted.since : position;
   for (auto& part : wanted.state) {
     its_line->held_bytes += part.size();
     held_bytes_ += part.size();
-    its_line->first.push_back({position, std::move(part)});
+    its_line->first.push_back({told, std::move(part)});
   }
   it->second->wants_state = false;
-  it->second->told = position;
+  it->second->told = told;
   --its_line->states_wanted;
   if (wanted.ended) remove(*its_line, it);
   recount(*its_line);
@@ -233,7 +234,7 @@ void subscriptions::begin(line& its_line, subscription&& wanted, zxid_t position
   fresh->returned = std::move(wanted.returned);
   fresh->until = position;
   its_line.told = std::min(its_line.told, fresh->told);
-  for (auto& part : wanted.state) its_line.first.push_back({position, std::move(part)});  // counted already
+  for (auto& part : wanted.state) its_line.first.push_back({fresh->told, std::move(part)});  // counted already
   if (!fresh->returned) table_.add(*fresh);
   its_line.subscribers[wanted.number] = std::move(fresh);
 }

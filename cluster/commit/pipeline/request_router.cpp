@@ -83,7 +83,7 @@ bool would_exceed_step(const connection& client, std::string_view frame, const w
 
 bool request_router::is_blocked(const connection& client) const {
   return service_.awaits_leader || client.phase == connection::state::connecting || client.awaits_kerberos ||
-         client.is_held || client.awaits_cancel || client.awaits_memory ||
+         client.is_held || client.awaits_cancel || client.awaits_memory || client.awaits_state ||
          client.queued_read_work / queued_reads_steps > budget_.units();
 }
 
@@ -107,7 +107,8 @@ bool request_router::hold_read(connection& client, std::string_view frame, frame
   // The reply to the earlier request schedules the connection.
   if (would_overtake_read(client, frame) || would_overtake_refused_write(client, frame)) return true;
   if (delays_question(client, frame) || would_exceed_step(client, frame, budget_)) return true;
-  if (!client.queue.empty() && to_.reads.calls_plugin(client, frame)) return true;
+  if (!client.queue.empty() && (to_.reads.calls_plugin(client, frame) || is_request_of(zk::op::subscribe, frame)))
+    return true;
   // A read behind a write of its own connection waits for a commit anyway. Holding it would stall the writes after it.
   const bool may_await_proposal = to_.proposals.is_pending(arrival.last_proposed) && client.queue.empty();
   if (!may_await_proposal && !to_.barrier.applies_to(client)) return false;

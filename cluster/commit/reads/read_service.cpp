@@ -259,6 +259,23 @@ void read_service::complete_call(const extension::outcome& result, effects& fx) 
   on_answered(*connections_.find(call->conn), call->creds, call->op, call->body, reply_begin, {}, fx);
 }
 
+bool read_service::has_states_to_copy() const {
+  return subscriptions_.is_copying() || (subscriptions_.next_state() != nullptr && ledger_.has_room());
+}
+
+void read_service::copy_states(effects& fx) {
+  while (has_states_to_copy() && !subscriptions_.is_budget_spent()) {
+    auto* client = connections_.find(subscriptions_.next_state()->conn);
+    const auto state_bytes_before = fx.stream.state_bytes;
+    const auto done = subscriptions_.copy_next_state(client, fx.stream);
+    const auto bytes = fx.stream.state_bytes - state_bytes_before;
+    ledger_.on_state(bytes);
+    if (!done || done->request.empty() || client == nullptr) continue;
+    meters_.on_read_reply(*client, zk::op::subscribe, done->request, bytes);
+    if (!client->deferred_frames.empty()) connections_.schedule(*client);
+  }
+}
+
 bool read_service::answer_other(connection& client, std::int32_t xid, zk::op op, std::string_view body, effects& fx) {
   if (!on_actor_port(client.id)) {  // as in ZooKeeper, an unknown opcode closes the connection
     connections_.send_status(client, xid, replica_.zxid(), zk::err::unimplemented, after_reply::close, fx);
@@ -266,13 +283,10 @@ bool read_service::answer_other(connection& client, std::int32_t xid, zk::op op,
   }
   if (op == zk::op::subscribe) {
     const auto state_bytes_before = fx.stream.state_bytes;
-    if (subscriptions_.subscribe(client, xid, body, fx.stream)) {
-      meters_.on_read_reply(client, op, body, fx.stream.state_bytes - state_bytes_before);
-      ledger_.on_state(fx.stream.state_bytes - state_bytes_before);
-      return true;
-    }
-    connections_.close(client, fx);
-    return false;
+    subscriptions_.subscribe(client, xid, body, fx.stream);
+    if (!client.awaits_state) meters_.on_read_reply(client, op, body, fx.stream.state_bytes - state_bytes_before);
+    ledger_.on_state(fx.stream.state_bytes - state_bytes_before);
+    return true;
   }
   if (op == zk::op::unsubscribe) {
     subscriptions_.unsubscribe(client, xid, body, fx.stream);

@@ -64,6 +64,9 @@ class read_service {
   /// `creds`: those that the connection had when the request arrived. False if the connection was closed.
   /// A call of a plug-in is only begun here, so it must come from a step of `run_with_calls`.
   bool answer(connection&, const credentials_pointer& creds, std::int32_t xid, zk::op, std::string_view body, effects&);
+  /// A further state of a subscription is begun only while the memory for replies has room.
+  bool has_states_to_copy() const;
+  void copy_states(effects&);
   /// Calls `step()` until it returns false. Each step routes at most one request. The calls of plug-ins among them are one batch.
   template <class Step>
   void run_with_calls(Step step, effects& fx) {

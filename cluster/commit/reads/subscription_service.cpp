@@ -5,34 +5,105 @@
 
 #include "cluster/commit/flat_body.hpp"
 #include "cluster/commit/reads/subscription_limits.hpp"
-#include "cluster/commit/reads/subscription_state.hpp"
 #include "cluster/commit/reply.hpp"
 #include "cluster/tree/path.hpp"
 #include "schema/client.capnp.h"
 
 namespace troupe::commit {
 
-bool subscription_service::subscribe(connection& client, std::int32_t xid, std::string_view body,
+namespace {
+
+/// States are copied in slices. A state of one slice does not wait for the states of others.
+constexpr std::uint64_t slices_per_step = 8;
+/// Enough for a tree without any transaction. A subscription could not catch up from such a state, because its zxid is 0.
+constexpr std::uint64_t min_slice_work = 24;
+
+}  // namespace
+
+std::uint64_t subscription_service::slice_work() const {
+  return std::max(budget_.units() / slices_per_step, min_slice_work);
+}
+
+void subscription_service::subscribe(connection& client, std::int32_t xid, std::string_view body,
                                      stream_batch& stream) {
   subscription wanted;
   auto error = decode_subscribe(client, body, wanted);
-  if (error == zk::err::ok) {
-    wanted.serial = ++last_serial_;
-    if (!fits_limits(client, wanted)) error = zk::err::quota_exceeded;
+  if (error == zk::err::ok && !fits_limits(client, wanted)) error = zk::err::quota_exceeded;
+  if (error != zk::err::ok) return reply(client, xid, error, stream);
+  wanted.serial = ++last_serial_;
+  add(client, wanted);
+  if (wanted.since != 0) {
+    reply(client, xid, zk::err::ok, stream);
+    return convert_last_item(stream_item::kind::subscribe, std::move(wanted), stream);
   }
-  auto with_state = wanted;
-  if (error == zk::err::ok && wanted.since == 0) {
-    if (stream.state_bytes > max_step_state_bytes) return false;
-    if (auto state = state_of(replica_.db(), *client.creds, wanted, false, state_limit_bytes_))
-      with_state.state = std::move(*state);
+  subscription_state state(replica_.db(), client.creds, wanted, false, state_limit_bytes_);
+  state.advance(replica_.db(), slice_work());
+  if (state.is_done()) return answer_with(state, client, wanted.number, xid, stream);
+  client.awaits_state = true;
+  if (wanted_.empty()) copying_ = std::move(state);
+  wanted_.push_back({client.id, wanted.number, wanted.serial, xid, std::string(body)});
+}
+
+std::optional<subscription_service::wanted_state> subscription_service::copy_next_state(connection* client,
+                                                                                        stream_batch& stream) {
+  auto& next = wanted_.front();
+  const auto is_subscribed = [&] {
+    const auto found = client->subscriptions.find(next.number);
+    return found != client->subscriptions.end() && found->second.serial == next.serial;
+  };
+  if (client != nullptr && is_subscribed()) {
+    const bool is_restart = next.request.empty();
+    if (!copying_)
+      copying_.emplace(replica_.db(), client->creds, client->subscriptions.at(next.number), is_restart,
+                       state_limit_bytes_);
+    copying_->advance(replica_.db(), slice_work());
+    if (!copying_->is_done()) return std::nullopt;
+    if (is_restart)
+      restart_with(*copying_, *client, next.number, stream);
     else
-      error = zk::err::quota_exceeded;
+      answer_with(*copying_, *client, next.number, next.xid, stream);
   }
-  reply(client, xid, error, stream);
-  if (error != zk::err::ok) return true;
-  add(client, std::move(wanted));
-  convert_last_item(stream_item::kind::subscribe, std::move(with_state), stream);
-  return true;
+  count_work(1);
+  copying_.reset();
+  auto done = std::move(next);
+  wanted_.pop_front();
+  return done;
+}
+
+void subscription_service::drop_states() {
+  copying_.reset();
+  wanted_.clear();
+}
+
+void subscription_service::answer_with(subscription_state& state, connection& client, std::int64_t number,
+                                       std::int32_t xid, stream_batch& stream) {
+  client.awaits_state = false;
+  if (state.is_too_large()) {
+    remove(client, number);
+    return reply(client, xid, zk::err::quota_exceeded, stream);
+  }
+  auto begun = client.subscriptions.at(number);
+  begun.since = state.zxid();
+  begun.state = state.take_parts();
+  reply(client, xid, zk::err::ok, stream);
+  convert_last_item(stream_item::kind::subscribe, std::move(begun), stream);
+}
+
+void subscription_service::restart_with(subscription_state& state, connection& client, std::int64_t number,
+                                        stream_batch& stream) {
+  auto restarted = client.subscriptions.at(number);
+  restarted.since = state.zxid();
+  restarted.ended = state.is_too_large();
+  if (restarted.ended) {
+    constexpr std::string_view reason =
+        "the transaction log does not reach back to the last event, and the state is too large to be sent";
+    restarted.state = {ended_notification(restarted, state.zxid(), reason)};
+    remove(client, number);
+  } else {
+    restarted.state = state.take_parts();
+  }
+  push_plain(stream, stream_item::kind::state, client.id);
+  convert_last_item(stream_item::kind::state, std::move(restarted), stream);
 }
 
 zk::err subscription_service::decode_subscribe(const connection& client, std::string_view body,
@@ -69,26 +140,6 @@ void subscription_service::unsubscribe(connection& client, std::int32_t xid, std
   remove(client, ended.number);
   reply(client, xid, zk::err::ok, stream);
   convert_last_item(stream_item::kind::unsubscribe, std::move(ended), stream);
-}
-
-bool subscription_service::restart(connection& client, std::int64_t number, std::uint64_t serial,
-                                   stream_batch& stream) {
-  const auto found = client.subscriptions.find(number);
-  if (found == client.subscriptions.end() || found->second.serial != serial) return true;  // unsubscribed meanwhile
-  if (stream.state_bytes > std::min(max_step_state_bytes, state_limit_bytes_)) return false;
-  auto restarted = found->second;
-  if (auto state = state_of(replica_.db(), *client.creds, restarted, true, state_limit_bytes_)) {
-    restarted.state = std::move(*state);
-  } else {
-    constexpr std::string_view reason =
-        "the transaction log does not reach back to the last event, and the state is too large to be sent";
-    restarted.ended = true;
-    restarted.state = {ended_notification(restarted, replica_.zxid(), reason)};
-    remove(client, number);
-  }
-  push_plain(stream, stream_item::kind::state, client.id);
-  convert_last_item(stream_item::kind::state, std::move(restarted), stream);
-  return true;
 }
 
 void subscription_service::on_closed(const connection& client) {

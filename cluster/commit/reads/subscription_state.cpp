@@ -1,6 +1,7 @@
 #include "cluster/commit/reads/subscription_state.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "schema/client.capnp.h"
 #include "schema/flat_message.hpp"
@@ -11,111 +12,70 @@ namespace {
 
 constexpr std::size_t bytes_of_a_znode = 64;  ///< beside its path and data
 
-struct item {
-  std::string path;
-  const tree::znode* node;
-};
-
-/// The znodes to tell of, and what they take.
-struct collector {
-  const tree::database& db;
-  std::span<const zk::id> creds;
-  bool with_data;
-  std::size_t limit_bytes;
-  std::vector<item> items{};
-  std::size_t bytes = 0;
-
-  bool may_read(const tree::znode& n) const { return tree::allowed(db.acl_of(n), zk::perm::read, creds); }
-
-  /// False: too much.
-  bool add(std::string path, const tree::znode& n) {
-    bytes += bytes_of_a_znode + path.size();
-    if (may_read(n)) {
-      if (with_data) bytes += db.data_of(n).size();
-      items.push_back({std::move(path), &n});
-    }
-    return bytes <= limit_bytes;
-  }
-  /// Calls f(path, child) for each child until it says false. Like getChildren, this needs READ on the parent.
-  template <class F>
-  bool children(const std::string& path, const tree::znode& n, F f) {
-    if (!may_read(n)) return true;
-    if (db.child_count(n) > limit_bytes / bytes_of_a_znode) return false;
-    bool fits = true;
-    db.for_each_child(n, [&](std::string_view name) {
-      if (!fits) return;
-      auto child = path == "/" ? std::string() : path;
-      child.append("/").append(name);
-      auto* at = db.find(child);
-      fits = f(std::move(child), *at);
-    });
-    return fits;
-  }
-  /// Not by recursion: a client decides how deep the tree is.
-  bool subtree(const std::string& path, const tree::znode& n) {
-    std::vector<item> open;
-    open.push_back({path, &n});
-    std::size_t waiting = 0;
-    while (!open.empty()) {
-      auto at = std::move(open.back());
-      open.pop_back();
-      if (!add(at.path, *at.node)) return false;
-      auto fits = children(at.path, *at.node, [&](std::string child, const tree::znode& c) {
-        waiting += bytes_of_a_znode + child.size();
-        open.push_back({std::move(child), &c});
-        return waiting <= limit_bytes;
-      });
-      if (!fits) return false;
-    }
-    return true;
-  }
-};
-
-std::size_t size_of(const collector& c, const item& i) {
-  return bytes_of_a_znode + i.path.size() + (c.with_data ? c.db.data_of(*i.node).size() : 0);
+/// Like getChildren, the children of a znode need READ on that znode.
+tree::copy_extent extent_of(const subscription& subject, std::shared_ptr<const tree::credentials> creds) {
+  const auto includes_children = [scope = subject.scope, top_size = subject.path.size(), creds = std::move(creds)](
+                                     std::string_view path, const tree::acl_ref& acl) {
+    const bool is_in_scope =
+        scope == subscription_scope::subtree || (scope == subscription_scope::children && path.size() == top_size);
+    return is_in_scope && tree::allowed(acl, zk::perm::read, *creds);
+  };
+  return {subject.with_data, includes_children};
 }
 
-void fill(wire::StateItem::Builder to, const collector& c, const item& i) {
-  wire::set_text(to.initPath(static_cast<unsigned>(i.path.size())), i.path);
-  if (c.with_data) to.setData(wire::as_data(c.db.data_of(*i.node)));
-  auto st = c.db.stat_of(*i.node);
-  to.setCzxid(st.czxid);
-  to.setMzxid(st.mzxid);
-  to.setVersion(st.version);
-  to.setEphemeralOwner(st.ephemeral_owner);
+void fill(wire::StateItem::Builder to, const tree::copied_znode& znode, bool with_data) {
+  wire::set_text(to.initPath(static_cast<unsigned>(znode.path.size())), znode.path);
+  if (with_data) to.setData(wire::as_data(znode.data));
+  to.setCzxid(znode.stat.czxid);
+  to.setMzxid(znode.stat.mzxid);
+  to.setVersion(znode.stat.version);
+  to.setEphemeralOwner(znode.stat.ephemeral_owner);
 }
 
 }  // namespace
 
-std::optional<std::vector<shared_bytes>> state_of(const tree::database& db, std::span<const zk::id> creds,
-                                                  const subscription& s, bool too_old, std::size_t limit_bytes) {
-  collector all{db, creds, s.with_data, std::min(max_state_bytes, limit_bytes)};
-  if (auto* n = db.find(s.path)) {
-    auto fits =
-        s.scope == subscription_scope::node ? all.add(s.path, *n)
-        : s.scope == subscription_scope::subtree
-            ? all.subtree(s.path, *n)
-            : all.children(s.path, *n, [&](std::string p, auto& child) { return all.add(std::move(p), child); });
-    if (!fits) return {};
-  }
-  std::vector<shared_bytes> out;
-  for (std::size_t from = 0; from < all.items.size() || out.empty();) {
-    std::size_t to = from, bytes = 0;
-    while (to < all.items.size() && bytes < state_part_bytes) bytes += size_of(all, all.items[to++]);
-    capnp::MallocMessageBuilder m(static_cast<unsigned>(bytes / 8 + 64));
-    auto n = m.initRoot<wire::Notification>();
-    n.setSubscription(s.number);
-    n.setZxid(db.zxid());
-    auto part = n.initState();
-    part.setFirst(from == 0);
-    part.setLast(to == all.items.size());
-    part.setTooOld(too_old && from == 0);
-    auto nodes = part.initNodes(static_cast<unsigned>(to - from));
-    for (std::size_t i = from; i < to; ++i) fill(nodes[static_cast<unsigned>(i - from)], all, all.items[i]);
-    out.push_back(wire::flatten(m));
-    from = to;
-  }
-  return out;
+subscription_state::subscription_state(const tree::database& db, const std::shared_ptr<const tree::credentials>& creds,
+                                       subscription subject, bool too_old, std::size_t limit_bytes)
+    : creds_(creds),
+      subject_(std::move(subject)),
+      is_too_old_(too_old),
+      limit_bytes_(std::min(max_state_bytes, limit_bytes)),
+      copy_(db, subject_.path, limit_bytes_, extent_of(subject_, creds)) {}
+
+void subscription_state::advance(const tree::database& db, std::uint64_t work) {
+  for (auto& znode : copy_.take(db, work)) add(std::move(znode));
+}
+
+void subscription_state::add(tree::copied_znode znode) {
+  if (subject_.scope == subscription_scope::children && znode.path == subject_.path) return;
+  const bool may_read = tree::allowed(znode.acl, zk::perm::read, *creds_);
+  const auto bytes = bytes_of_a_znode + znode.path.size() + (may_read ? znode.data.size() : 0);
+  bytes_ += bytes;
+  if (!may_read || is_too_large()) return;
+  if (next_part_bytes_ >= state_part_bytes) end_part(false);
+  next_part_bytes_ += bytes;
+  next_part_.push_back(std::move(znode));
+}
+
+void subscription_state::end_part(bool is_last) {
+  capnp::MallocMessageBuilder message(static_cast<unsigned>(next_part_bytes_ / 8 + 64));
+  auto notification = message.initRoot<wire::Notification>();
+  notification.setSubscription(subject_.number);
+  notification.setZxid(zxid());
+  auto part = notification.initState();
+  part.setFirst(parts_.empty());
+  part.setLast(is_last);
+  part.setTooOld(is_too_old_ && parts_.empty());
+  auto nodes = part.initNodes(static_cast<unsigned>(next_part_.size()));
+  for (unsigned i = 0; i < nodes.size(); ++i) fill(nodes[i], next_part_[i], subject_.with_data);
+  parts_.push_back(wire::flatten(message));
+  next_part_.clear();
+  next_part_bytes_ = 0;
+}
+
+std::vector<shared_bytes> subscription_state::take_parts() {
+  end_part(true);
+  return std::move(parts_);
 }
 
 shared_bytes ended_notification(const subscription& s, zxid_t zxid, std::string_view why) {

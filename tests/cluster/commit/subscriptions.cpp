@@ -1,6 +1,7 @@
 // Subscriptions of actor clients: what the stream holds of them.
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/commit/preparation.hpp"
 #include "cluster/commit/prepare_operation.hpp"
@@ -74,6 +75,7 @@ TEST_CASE_FIXTURE(subscription_fixture, "a subscription behind a write of its co
   a.send(op::subscribe, subscribe_body(1, "/"));
   CHECK(a.stream(from).empty());
   e.commit();
+  e.take_turn(ensemble::leader);
   auto s = a.stream(from);
   REQUIRE(s.size() == 3);
   CHECK(s[1].what == kind::reply);
@@ -273,6 +275,45 @@ TEST_CASE_FIXTURE(subscription_fixture,
   a.lost();
   e.state_wanted(1, a.conn(), 1, second.about.serial);
   for (auto& i : a.stream(from)) CHECK(i.what != kind::state);
+}
+
+TEST_CASE_FIXTURE(subscription_fixture,
+                  "a state of many znodes is copied in steps, as of its request, and later requests wait for it") {
+  constexpr std::uint64_t budget = 400;
+  constexpr std::size_t znodes = 1000;
+  c.call(op::create, create_body("/a"));
+  for (std::size_t i = 0; i < znodes; ++i) c.call(op::create, create_body("/a/" + std::to_string(i), "old"));
+  const auto asked_at = e.db().zxid();
+  client second{e, ensemble::leader, actor_port_bit};
+  second.connect();
+  request_batch batch;
+  for (const auto* subscriber : {&a, &second}) {
+    const std::string frame =
+        body().i32(77).i32(static_cast<int>(op::subscribe)).raw(subscribe_body(1, "/a", scope::children, 0));
+    batch.items.push_back({subscriber->conn(), request_batch::kind::frame,
+                           static_cast<std::uint32_t>(batch.bytes.size()), static_cast<std::uint32_t>(frame.size())});
+    batch.bytes += frame;
+  }
+  auto step = e.step(1, budget, [&](auto& node, auto& fx) { node.on_requests(batch, e.now_ms, fx); });
+  a.send(op::exists, path_watch("/a"));
+  CHECK_FALSE(a.take().has_value());
+  std::size_t deleted = 0;
+  for (; step.wants_turn; ++deleted) {
+    REQUIRE(step.work < 2 * budget);
+    REQUIRE(c.call(op::del, path_version("/a/" + std::to_string(deleted))).error() == err::ok);
+    step = e.step(1, budget, [&](auto& node, auto& fx) { node.resume(e.now_ms, fx); });
+  }
+  const auto state_size = [](const seen& reply) { return take_apart(reply.about.state.at(0)).list.size(); };
+  const auto first_reply = a.take().value();
+  CHECK(state_size(first_reply) == znodes);
+  CHECK(take_apart(first_reply.about.state.at(0)).zxid == first_reply.about.since);
+  CHECK(first_reply.about.since == asked_at + 1);  // after the second session was opened
+  CHECK(first_reply.zxid > first_reply.about.since);
+  CHECK(a.take().value().what == kind::reply);
+  // The second state is begun when the first one is complete.
+  const auto second_reply = second.take().value();
+  CHECK(second_reply.about.since == first_reply.zxid);
+  CHECK(std::cmp_equal(znodes - state_size(second_reply), second_reply.about.since - first_reply.about.since));
 }
 
 TEST_CASE_FIXTURE(subscription_fixture, "a connection may have so many subscriptions and no more") {

@@ -77,12 +77,18 @@ TEST_CASE(
     for (int i = 0; i < 200; ++i) tree.add({writer.next(5)});
     tree.apply();
     const std::string top = seed % 2 == 0 ? "/" : "/1";
+    copy_extent extent;
+    if (seed % 3 == 0) extent.includes_children = [](std::string_view, const acl_ref& acl) { return !acl; };
     std::map<std::string, std::string> expected;
     walk(tree.db, top, [&](const std::string& path, const znode& node) {
+      const std::string parent(parent_of(path));
+      const bool is_left_out = extent.includes_children && path != top &&
+                               (!expected.contains(parent) || tree.db.acl_of(*tree.db.find(parent)));
+      if (is_left_out) return;
       expected[path] = summary_of(tree.db.data_of(node), tree.db.stat_of(node), tree.db.acl_of(node));
     });
 
-    subtree_copy copy(tree.db, top, SIZE_MAX);
+    subtree_copy copy(tree.db, top, SIZE_MAX, extent);
     std::map<std::string, std::string> copied;
     while (!copy.is_complete()) {
       for (auto batches = writer.random() % 3; batches > 0; --batches) {
