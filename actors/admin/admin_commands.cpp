@@ -20,8 +20,15 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
+/// A member of the answer whose value is JSON text already.
+struct printed_member {
+  std::string name;
+  std::string value;
+};
+
 struct command_input : command_context {
   const std::string& argument;
+  printed_member& printed;  ///< A command may set it, and it then comes first in the answer.
 };
 
 /// Adds a key that is known to be new. operator[] would compare it with all keys, of which there may be a million.
@@ -217,27 +224,43 @@ json run_watch_summary(const command_input& in) {
   return {{"num_connections", totals.connections}, {"num_paths", totals.paths}, {"num_total_watches", totals.watches}};
 }
 
+/// A JSON object of arrays, with a line for each run of watches that have the same key. A document of a million watches would take
+/// several times the memory and the time of this text.
+template <class Key, class Value>
+std::string grouped_json(const std::vector<data_watch>& watches, Key data_watch::* key, Value data_watch::* value) {
+  const auto quoted = [](const std::string& text) {
+    return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
+  };
+  std::string out = "{";
+  for (std::size_t i = 0; i < watches.size(); ++i) {
+    const auto& one = watches[i];
+    if (i != 0 && one.*key == watches[i - 1].*key) {
+      out += ", ";
+    } else {
+      out += i == 0 ? "\n    " : "],\n    ";
+      out.append(quoted(fmt::to_string(one.*key))).append(": [");
+    }
+    if constexpr (std::is_same_v<Value, std::string>)
+      out += quoted(one.*value);
+    else
+      out += std::to_string(one.*value);
+  }
+  out += watches.empty() ? "}" : "]\n  }";
+  return out;
+}
+
 json run_watches(const command_input& in) {
   auto watches = in.ask(query::watches).watches;
   sort_by_session(watches);
-  json sessions = json::object();
-  for (std::size_t i = 0; i < watches.size(); ++i) {
-    if (i == 0 || watches[i].session != watches[i - 1].session)
-      append_member(sessions, std::to_string(watches[i].session), json::array());
-    sessions.back().push_back(watches[i].path);
-  }
-  return {{"session_id_to_watched_paths", std::move(sessions)}};
+  in.printed = {"session_id_to_watched_paths", grouped_json(watches, &data_watch::session, &data_watch::path)};
+  return json::object();
 }
 
 json run_watches_by_path(const command_input& in) {
   auto watches = in.ask(query::watches).watches;
   sort_by_path(watches);
-  json paths = json::object();
-  for (std::size_t i = 0; i < watches.size(); ++i) {
-    if (i == 0 || watches[i].path != watches[i - 1].path) append_member(paths, watches[i].path, json::array());
-    paths.back().push_back(watches[i].session);
-  }
-  return {{"path_to_session_ids", std::move(paths)}};
+  in.printed = {"path_to_session_ids", grouped_json(watches, &data_watch::path, &data_watch::session)};
+  return json::object();
 }
 
 // ---- Other commands
@@ -375,11 +398,15 @@ command_answer run_command(const std::string& name, const std::string& argument,
   // ZooKeeper reports a lost quorum with status 200. Liveness probes on ruok rely on that.
   if (found->needs_quorum && !context.node.serves_clients())
     return command_error(200, name, "This ZooKeeper instance is not currently serving requests");
-  json answer = found->run({context, argument});
+  printed_member printed;
+  json answer = found->run({context, argument, printed});
   answer["command"] = primary_name;
   if (answer.contains("error") && found->is == command::trait::needs_login) return {400, json_text(answer)};
   if (!answer.contains("error")) answer["error"] = nullptr;
-  return {200, json_text(answer)};
+  if (printed.name.empty()) return {200, json_text(answer)};
+  auto text = printable_json(std::move(printed.value));
+  text.insert(0, "{\n  \"" + printed.name + "\": ").append(",").append(json_text(answer), 1);
+  return {200, std::move(text)};
 }
 
 // ZooKeeper answers an unknown command with status 200, which a script takes for a success.

@@ -85,6 +85,13 @@ std::unique_ptr<tree::database> read_tree(const options& o) {
   return db;
 }
 
+/// The caller may read slowly, and the node's tree may grow meanwhile.
+[[noreturn]] void exit_at_memory_shortage(std::uint64_t memory_bytes) {
+  backup_service::memory_guard memory(memory_bytes);
+  while (memory.shortage_now().empty()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  std::_Exit(memory_shortage_status);
+}
+
 void write_output(std::string_view bytes) {
   if (std::fwrite(bytes.data(), 1, bytes.size(), stdout) != bytes.size() || std::fflush(stdout) != 0) std::_Exit(1);
 }
@@ -111,6 +118,7 @@ void run(const options& o) {
     std::_Exit(1);
   }
   write_header(db->zxid(), bytes);
+  std::thread(exit_at_memory_shortage, o.memory_bytes).detach();
   zookeeper::write_snapshot_with_zxid(*db, write_output);
   std::_Exit(0);
 }

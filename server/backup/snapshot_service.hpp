@@ -13,6 +13,9 @@
 
 namespace troupe::snapshot_service {
 
+/// The exit status of a process that has ended its stream early, because it and the node were about to exceed `memory`.
+inline constexpr int memory_shortage_status = 3;
+
 inline constexpr std::size_t header_bytes = 16;
 
 struct options {

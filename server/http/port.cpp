@@ -25,6 +25,10 @@ constexpr std::size_t max_unread_bytes = 32 << 20;
 constexpr std::size_t small_response_bytes = 256 << 10;
 /// Few enough that a caller's request is read before newer callers can displace it.
 constexpr int accepts_per_turn = 8;
+/// Beside so many requests that are being handled, a new caller would soon be the oldest one that can be displaced. Their responses
+/// make room, so callers then get some time to send their request or to read their response.
+constexpr std::size_t many_handled = port::max_connections / 4;
+constexpr std::int64_t undisturbed_ms = 1'000;
 
 }  // namespace
 
@@ -102,9 +106,13 @@ void port::admit(unique_fd socket, std::string address) {
   if (options_.certificates) how.tls = options_.certificates->context();
   how.allows_plain = options_.allows_plain;
   how.attach = [this, id](unique_fd end) { return engine_.add(id, std::move(end)); };
-  how.finished = [this, id] { callers_.erase(id); };
+  how.finished = [this, id] {
+    callers_.erase(id);
+    if (!accept_fails_) set_accepting(true);
+  };
   auto& added = callers_[id];
   added.address = std::move(address);
+  added.idle_since_ms = loop_.now_ms();
   added.deadline_ms = loop_.now_ms() + request_timeout_ms;
   added.relay = std::make_unique<connection>(loop_, std::move(socket), std::move(how));
   added.relay->advance();
@@ -112,14 +120,17 @@ void port::admit(unique_fd socket, std::string address) {
 
 std::uint64_t port::connection_to_displace() const {
   std::map<std::string_view, std::size_t> per_address;
+  std::size_t handled = 0;
   for (const auto& [id, one] : callers_) {
     if (one.relay->has_responded()) return id;
     ++per_address[one.address];
+    if (one.is_being_handled) ++handled;
   }
   std::uint64_t chosen = 0;
   std::size_t most = 0;
   for (const auto& [id, one] : callers_) {
     if (one.is_being_handled || one.stream || per_address[one.address] <= most) continue;
+    if (handled >= many_handled && loop_.now_ms() - one.idle_since_ms < undisturbed_ms) continue;
     chosen = id;
     most = per_address[one.address];
   }
@@ -148,6 +159,7 @@ void port::on_request(std::uint64_t id, request received) {
 void port::on_response(std::uint64_t id, response answer) {
   if (const auto found = callers_.find(id); found != callers_.end()) {
     found->second.is_being_handled = false;
+    found->second.idle_since_ms = loop_.now_ms();
     found->second.deadline_ms = loop_.now_ms() + response_timeout_ms;
     found->second.response_bytes = answer.body.size();
     if (answer.stream) found->second.stream = std::make_unique<watched_stream>(*this, answer.stream);

@@ -71,6 +71,7 @@ class port final : public io::fd_handler, public io::turn_hook {
     std::string address;
     std::int64_t deadline_ms = 0;
     bool is_being_handled = false;
+    std::int64_t idle_since_ms = 0;  ///< the time of the accept, or of the response
     std::size_t response_bytes = 0;
     std::unique_ptr<watched_stream> stream;
   };
@@ -80,7 +81,7 @@ class port final : public io::fd_handler, public io::turn_hook {
 
   void accept_some();
   void admit(unique_fd, std::string address);
-  std::uint64_t connection_to_displace() const;  ///< 0: all are being handled
+  std::uint64_t connection_to_displace() const;  ///< 0: none may be displaced now
   void set_accepting(bool);
   void on_request(std::uint64_t id, request);
   void on_response(std::uint64_t id, response);

@@ -59,7 +59,13 @@ class snapshot_command::process {
     const auto found = ::waitpid(id_, &status, WNOHANG);
     if (found == 0) return false;
     is_reaped_ = true;
-    if (!receiver.empty() && found == id_ && status != 0)
+    if (receiver.empty() || found != id_ || status == 0) return true;
+    if (WIFEXITED(status) && WEXITSTATUS(status) == snapshot_service::memory_shortage_status)
+      spdlog::warn(
+          fmt::format("snapshot: ended the stream to {} early, because the node needs the memory of the snapshot's "
+                      "tree. Raise `memory`, or use `troupe backup now`, which needs no second tree",
+                      receiver));
+    else
       spdlog::warn(
           fmt::format("snapshot: the stream to {} is incomplete, because the caller has stopped reading or the "
                       "process has failed ({})",

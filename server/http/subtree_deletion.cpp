@@ -1,5 +1,7 @@
 #include "server/http/subtree_deletion.hpp"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -78,13 +80,28 @@ class subtree_deleter {
       return;
     }
     const auto failed = remaining_.end() - 1 - static_cast<std::ptrdiff_t>(reply.value.failed_part / 2);
-    // Ephemeral znodes and emptied containers vanish by themselves. The next step repeats the batch without that znode.
+    // Ephemeral znodes and emptied containers vanish by themselves. The next step repeats the batch without them.
     if (error == zk::err::no_node && (failed != remaining_.begin() || result_.deleted != 0)) {
       remaining_.erase(failed);
-      return;
+      return drop_vanished(client, parts.size() / 2);
     }
     fail(error, failed->path);
     result_.failed_to_delete = reply.value.failed_part % 2 == 1;
+  }
+
+  /// Looks at the last znodes, except for the top. A failed multi names only the first one that has vanished.
+  void drop_vanished(own_client& client, std::size_t count) {
+    if (remaining_.empty()) return;
+    const auto batch = std::span(remaining_).last(std::min(count, remaining_.size() - 1));
+    zkclient::typed_client from(client);
+    for (auto& znode : batch) {
+      from.exists(znode.path, [&znode](zk::err error, const zk::stat&) {
+        if (error == zk::err::no_node) znode.path.clear();
+      });
+    }
+    from.wait();
+    const auto vanished = std::ranges::remove(batch, "", &znode_version::path);
+    remaining_.resize(remaining_.size() - vanished.size());
   }
 
   const znode_version top_;

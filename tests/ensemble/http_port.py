@@ -15,6 +15,7 @@ import tempfile
 import urllib.error
 import urllib.parse
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import raw_client
@@ -141,6 +142,42 @@ class HttpPort(harness.EnsembleTest):
         self.assertEqual(self.ask("/healthz")[0], 200)
         silent[0].sendall(b"GET /healthz HTTP/1.0\r\n\r\n")  # the probe did not have to wait until it was given up
         self.assertIn(b"200 OK", silent[0].recv(100))
+
+    def test_a_burst_of_scrapes_displaces_no_probe(self):
+        address = ("127.0.0.1", int(self.ensemble.setting(1, "http-port")))
+        paths = [b"/healthz" if number % 10 == 9 else b"/metrics" for number in range(200)]
+        self.ensemble.pause(1)  # All requests then wait in the kernel, and the node finds them at once.
+        try:
+            callers = [self.enterContext(socket.create_connection(address, timeout=harness.PATIENCE_S)) for _ in paths]
+            for caller, path in zip(callers, paths):
+                caller.sendall(b"GET %s HTTP/1.0\r\n\r\n" % path)
+        finally:
+            self.ensemble.resume(1)
+        for caller in callers:
+            with caller.makefile("rb") as answer:
+                self.assertIn(b"200 OK", answer.read()[:20])
+            caller.close()
+
+    def test_znodes_that_vanish_during_a_deletion_cost_few_attempts(self):
+        client, owner = self.client(1), self.client(1)
+        top = self.place(client) + "/top"
+        client.create(top)
+        for first in range(0, 8000, 1000):
+            more = (owner if first < 4000 else client).transaction()
+            for number in range(first, first + 1000):
+                more.create("%s/%04d" % (top, number), ephemeral=first < 4000)
+            more.commit()
+        shown = self.json(CONSOLE + "znode", path=top)
+        with ThreadPoolExecutor(1) as thread:
+            deletion = thread.submit(self.json, CONSOLE + "delete", body=b"", path=top, czxid=shown["stat"]["czxid"],
+                                     subtree_as_of=shown["read_at"])
+            harness.wait_until(lambda: getattr(client.exists(top), "numChildren", 0) < 8000, "the deletion has begun")
+            before = self.ensemble.fresh_metrics(1)["bytes_received_count"]
+            owner.stop()
+            self.assertTrue(deletion.result()["done"])
+        self.assertIsNone(client.exists(top))
+        # A batch for each znode that has vanished would be over 100 MB.
+        self.assertLess(self.ensemble.fresh_metrics(1)["bytes_received_count"] - before, 5_000_000)
 
     def test_handlers_that_wait_hold_up_no_probe(self):
         leader = self.ensemble.wait_for_all()

@@ -256,6 +256,17 @@ class SnapshotCommand(harness.CommandTest):
         self.assertEqual(code, 1)
         self.assertIn("Raise `memory`", out)
 
+    def test_a_stream_ends_when_the_node_needs_its_memory(self):
+        client = self.start(settings={"memory": '"256MiB"'})
+        for number in range(60):
+            client.create(f"/before-{number}", bytes(1_000_000))
+        stalled = self.begin()
+        self.assertEqual(stalled.status, 200)
+        for number in range(110):
+            client.create(f"/during-{number}", bytes(1_000_000))
+        self.ensemble.server_log().wait_for("the node needs the memory of the snapshot's tree")
+        self.assertRaises(http.client.IncompleteRead, stalled.read)
+
     def test_a_stream_that_fails_is_shorter_than_its_length(self):
         self.fill_beyond_socket_buffers(self.start())
         response = self.begin()
