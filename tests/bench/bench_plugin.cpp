@@ -1,5 +1,8 @@
 /// The request types of `zkload --plugin`. They decode no schema, so that only the node's cost of a call is measured.
 
+#include <chrono>
+#include <thread>
+
 #include "actors/extension/plugin.hpp"
 
 namespace {
@@ -29,9 +32,23 @@ class nothing final : public request_type {
   description about_{"bench.nothing", 1, true, {}};
 };
 
+/// For `./dev bench isolation`.
+class slow final : public request_type {
+ public:
+  const description& about() const override { return about_; }
+  std::string handle(std::string_view /*request*/, request_context& /*tree*/) override {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    return {};
+  }
+
+ private:
+  description about_{"bench.slow", 1, false, {}};
+};
+
 }  // namespace
 
 extern "C" void troupe_plugin(troupe::plugin_registry& registry) {
   registry.add(std::make_shared<create>());
   registry.add(std::make_shared<nothing>());
+  registry.add(std::make_shared<slow>());
 }

@@ -10,11 +10,14 @@ import statistics
 import sys
 import time
 
+import isolation_events
 import servers
-from isolation_events import EVENTS, NotApplicable, Scene
+from isolation_bursts import BURSTS
+from isolation_events import NotApplicable, Scene
 from raw_client import GET_DATA, SET_DATA, Closed, RawClient, path_and_watch, string
 from servers import harness
 
+EVENTS = isolation_events.EVENTS | BURSTS
 BYSTANDER_TIMEOUT_S = 10
 COLUMNS = (("event", 17), ("server", 9), ("read alone", 10), ("read", 16), ("write alone", 11), ("write", 16), ("lost", 4),
            ("refused", 7), ("longest step", 12), ("note", 0))
@@ -97,6 +100,7 @@ def arguments(words):
     parser.add_argument("--quick", action="store_true", help="about three minutes: a twentieth of the sizes, floods of 1.5 s")
     parser.add_argument("--seconds", type=float, default=10, help="of each flood (10)")
     parser.add_argument("--scale", type=float, default=1, help="of the numbers of znodes, watches and writes (1)")
+    parser.add_argument("--seed", type=int, default=1, help="of the sizes of the events that only Troupe has (1)")
     parser.add_argument("--without-zookeeper", action="store_true", help="Troupe alone")
     how = parser.parse_args(words)
     for name in how.events:

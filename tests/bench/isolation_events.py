@@ -47,7 +47,7 @@ class Scene(contextlib.ExitStack):
 
     def __init__(self, kind, how):
         super().__init__()
-        self.kind, self.seconds, self.scale = kind, how.seconds, how.scale
+        self.kind, self.seconds, self.scale, self.seed = kind, how.seconds, how.scale, how.seed
         self.is_troupe = kind is servers.Troupe
         self.ensemble = self.leader = None
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
