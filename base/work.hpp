@@ -21,7 +21,7 @@ inline thread_local bool limits_time = false;
 }  // namespace work_detail
 
 inline constexpr std::chrono::milliseconds max_step_time{5};
-/// A step reads the clock only after this many further units. So it takes at least one item, and cheap items share one reading.
+/// A step reads the clock once per this many units. So it takes at least one item, and cheap items share one reading.
 inline constexpr std::uint64_t work_between_clock_readings = 32;
 
 /// Applies to the steps that the calling thread begins from now on.

@@ -3,7 +3,9 @@
 ///
 /// Other threads of such a client retry the refused write, so it would come first on the next connection too, and the delete or lock
 /// would never be applied. The leader therefore stops giving these sessions CONNECTIONLOSS (prepare_room.cpp). It applies their small
-/// writes from the reserve, and for a while it answers their other writes with an ordinary error, which later writes may follow.
+/// writes from the reserve, and for a while it answers their other writes with an ordinary error, which deletes and locks may follow.
+///
+/// The leader does not know local sessions, so those are never listed.
 
 #include <cstdint>
 #include <cstdlib>

@@ -116,7 +116,7 @@ struct commit_processor::impl {
   failover roles{config, service, clock, state, connections, sessions, pending, writes, completer, router};
   delayed_zxid emptied_by{config.empty_container_ms};
   std::size_t first_task = 0;  ///< of `resume`
-  /// Waiting requests have spent the budget of a step, so only `resume` continues with them. Otherwise every event of one turn of the
+  /// Set when queued requests have used up a step. Only `resume` then runs further ones. Otherwise every event of one turn of the
   /// I/O thread would run a slow call.
   bool awaits_resume = false;
 

@@ -5,8 +5,8 @@
 /// locks of the others. On full disks the transaction log keeps growing under creates and deletes, so there a session gets a
 /// deleted znode's charge back only at the end of the minute. Other sessions can use that room at once.
 ///
-/// Half of the reserve, and half of each share, is spare room, which the other small writes of blocked sessions may use too
-/// (blocked_sessions.hpp).
+/// Blocked sessions (blocked_sessions.hpp) may also make small writes that are not locks. Those may use only the spare room, which
+/// is half of the reserve and half of a share.
 ///
 /// The reserve does not depend on free disk space: a node that has no room for it stops serving (disk_budget::lock_room_bytes).
 

@@ -58,7 +58,7 @@ std::vector<std::string> overlay::children_of(std::string_view path) const {
     names.reserve(db_->child_count(*n));
     db_->for_each_child(*n, [&](std::string_view name) { names.emplace_back(name); });
   }
-  // The search looks at every pending znode, so a walk over many znodes must not make it for each one.
+  // The loop below visits every pending znode, so it is skipped if this znode's children are unchanged.
   const auto soon = look(path);
   if (soon.children == 0) return {};
   const bool has_same_children = n && soon.create_txn <= applied_ && soon.creates == db_->creates_of(*n) &&

@@ -69,6 +69,7 @@ void preparation::start(const tree::database& db) {
   growth_.start(db);
   reserve_.clear();
   refused_pipelines_.clear();
+  failed_pipelines_.clear();
   blocked_sessions_.clear();
   txn_.clear();
   owners_.clear();

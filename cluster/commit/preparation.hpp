@@ -189,6 +189,7 @@ class preparation {
   room_need need_of(const request_view&, std::span<const operation>) const;
   bool may_use_spare_room(const request_view&) const;
   bool follows_refusal(const request_view&) const;
+  bool follows_error(const request_view&) const;
   /// True if the request has been answered.
   bool refuse_early(const request_view&, room_need, std::int64_t now_ms, std::vector<prepared>& out);
   /// Decides on the prepared changes, and answers the request if they are refused.
@@ -262,6 +263,8 @@ class preparation {
   growth_limit growth_;
   ephemeral_reserve reserve_;
   refused_pipelines refused_pipelines_;
+  /// Those of blocked sessions in which a write has got an error. While room is lacking, only deletes and locks may follow it.
+  refused_pipelines failed_pipelines_;
   blocked_sessions blocked_sessions_;
   /// An enforced quota comes, goes or gets other limits. Only the database knows limits, and counts what is there for a new one: so
   /// requests wait until nothing is pending.

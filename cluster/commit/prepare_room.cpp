@@ -39,26 +39,38 @@ preparation::room_need preparation::need_of(const request_view& request, std::sp
 
 bool preparation::may_use_spare_room(const request_view& request) const {
   return blocked_sessions_.contains(request.session) && request.body.size() <= ephemeral_reserve::max_request_bytes &&
-         reserve_.may_spare(request.session, request.body.size());
+         !follows_error(request) && reserve_.may_spare(request.session, request.body.size());
 }
 
 bool preparation::follows_refusal(const request_view& request) const {
   return refused_pipelines_.follows_refusal(request.origin, request.pipeline, request.id);
 }
 
+bool preparation::follows_error(const request_view& request) const {
+  return request.pipeline != after_lost_write &&
+         failed_pipelines_.follows_refusal(request.origin, request.pipeline, request.id);
+}
+
 /// This comes before the checks of the write, which could fail only because the refused write is missing.
 bool preparation::refuse_early(const request_view& request, room_need need, std::int64_t now_ms,
                                std::vector<prepared>& out) {
   const bool is_ordinary = need == room_need::ordinary;
-  if (is_ordinary && space_low_)
+  if (is_ordinary && space_low_) {
     refuse_for_room(request, std::string(full_disks_reason), out);
-  else if (!follows_refusal(request))
-    return false;
-  else if (is_ordinary && !growth_.has_room_for(request.body.size() + room_worth_reconnect_bytes))
+    return true;
+  }
+  const bool needs_new_connection = follows_refusal(request);
+  if (is_ordinary && (needs_new_connection || follows_error(request)) &&
+      !growth_.has_room_for(request.body.size() + room_worth_reconnect_bytes)) {
     refuse_for_room(request, std::string(full_memory_reason), out);
-  else  // The client's node closes the connection, and the next connection can make this write.
-    answer(request, zk::err::session_moved, out);
-  if (need == room_need::none || need == room_need::reserve) blocked_sessions_.add(request.session, now_ms);
+    return true;
+  }
+  if (!needs_new_connection) return false;
+  // The client's node closes the connection, and the next connection can make this write.
+  answer(request, zk::err::session_moved, out);
+  const bool creates_existing_znode = need == room_need::none && about(request.op).prepare == prepare_create;
+  if (!is_ordinary && !creates_existing_znode && pending_.level() >= refused_alone_level)
+    blocked_sessions_.add(request.session, now_ms);
   return true;
 }
 
@@ -99,8 +111,10 @@ void preparation::refuse_for_room(const request_view& request, std::string reaso
   // Every client gets SYSTEMERROR for these, so their connections go on.
   const bool gets_error =
       request.op == zk::op::reconfig || request.op == zk::op::call || calls(request.op, request.body);
-  if (!gets_error && blocked_sessions_.gets_errors(request.session))
+  if (!gets_error && blocked_sessions_.gets_errors(request.session)) {
+    failed_pipelines_.add(request.origin, request.pipeline);
     return answer(request, refused_alone, out, std::move(reason));
+  }
   if (!gets_error) refused_pipelines_.add(request.origin, request.pipeline);
   answer(request, zk::err::system_error, out, std::move(reason));
 }

@@ -8,12 +8,15 @@
 #include <set>
 
 #include "cluster/commit/requests.hpp"
+#include "schema/levels.hpp"
 
 namespace troupe::commit {
 
-/// The leader's outcome for a write that it refuses without refusing the later writes of its pipeline. The client gets SYSTEMERROR,
-/// and never CONNECTIONLOSS. A node of 0.11.0 passes this code on, and clients know it as APIERROR.
+/// The leader's outcome for a refused write that deletes and locks of its pipeline may follow (blocked_sessions.hpp). The client gets
+/// SYSTEMERROR, and never CONNECTIONLOSS.
 inline constexpr auto refused_alone = static_cast<zk::err>(-100);
+/// The feature level from which all nodes know that outcome.
+inline constexpr level_t refused_alone_level = 10;
 
 class refused_pipelines {
  public:

@@ -25,8 +25,8 @@ constexpr std::size_t max_unread_bytes = 32 << 20;
 constexpr std::size_t small_response_bytes = 256 << 10;
 /// Few enough that a caller's request is read before newer callers can displace it.
 constexpr int accepts_per_turn = 8;
-/// Beside so many requests that are being handled, a new caller would soon be the oldest one that can be displaced. Their responses
-/// make room, so callers then get some time to send their request or to read their response.
+/// While this many requests are being handled, few connections can be displaced, so a new one would be closed almost at once. Each
+/// connection then gets `undisturbed_ms` to send its request or to read its response.
 constexpr std::size_t many_handled = port::max_connections / 4;
 constexpr std::int64_t undisturbed_ms = 1'000;
 

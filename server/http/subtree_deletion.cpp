@@ -89,7 +89,7 @@ class subtree_deleter {
     result_.failed_to_delete = reply.value.failed_part % 2 == 1;
   }
 
-  /// Looks at the last znodes, except for the top. A failed multi names only the first one that has vanished.
+  /// Removes the znodes that no longer exist from the next batch, except for the top. A failed multi names only the first one.
   void drop_vanished(own_client& client, std::size_t count) {
     if (remaining_.empty()) return;
     const auto batch = std::span(remaining_).last(std::min(count, remaining_.size() - 1));

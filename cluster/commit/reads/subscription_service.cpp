@@ -15,7 +15,7 @@ namespace {
 
 /// States are copied in slices. A state of one slice does not wait for the states of others.
 constexpr std::uint64_t slices_per_step = 8;
-/// Enough for a tree without any transaction. A subscription could not catch up from such a state, because its zxid is 0.
+/// One slice must be able to copy the initial tree. Its zxid is 0, and a subscription cannot catch up from zxid 0.
 constexpr std::uint64_t min_slice_work = 24;
 
 }  // namespace

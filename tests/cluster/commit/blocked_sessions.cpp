@@ -3,6 +3,7 @@
 #include "cluster/commit/blocked_sessions.hpp"
 
 #include "cluster/commit/connection.hpp"
+#include "cluster/commit/refused_pipelines.hpp"
 #include "harness.hpp"
 
 using namespace troupe;
@@ -17,7 +18,10 @@ struct blocked_session {
   ensemble e{2};
   client again{e, 2};
 
-  void block(bool are_disks_full) {
+  void block(bool are_disks_full, op later_op = op::del, const std::string& later = path_version("/item"),
+             level_t level = commit::refused_alone_level) {
+    e.allow_level(level);
+    e.commit();
     client first{e, 2};
     first.connect().call(op::create, create_body("/item"));
     for (const auto* path : {"/a", "/b", "/c", "/d"})  // The reserve is a part of the tree's limit.
@@ -27,7 +31,7 @@ struct blocked_session {
     else
       e.at(1).on_tree_limit(e.db().memory_bytes() - 1, 1);
     first.send(op::create, create_body("/refused", large));
-    first.send(op::del, path_version("/item"));
+    first.send(later_op, later);
     e.commit();
     REQUIRE(first.take().value().error() == commit::connection_loss);
     REQUIRE(first.ended());
@@ -90,6 +94,11 @@ TEST_CASE_FIXTURE(blocked_session,
   CHECK(again.take().value().error() == commit::connection_loss);
   CHECK(again.ended());
   CHECK(e.db().find("/after") == nullptr);
+  client third{e, 2};
+  third.ask_again(again.session);
+  e.commit();
+  REQUIRE(third.take_session());
+  CHECK(third.call(op::create, create_body("/refused", large)).error() == err::system_error);
 }
 
 TEST_CASE_FIXTURE(blocked_session, "the next lack of room finds no session blocked") {
@@ -100,4 +109,24 @@ TEST_CASE_FIXTURE(blocked_session, "the next lack of room finds no session block
   again.send(op::create, create_body("/small"));
   e.commit();
   CHECK_FALSE(again.take().has_value());
+}
+
+TEST_CASE_FIXTURE(blocked_session, "a pipelined /ready of a blocked session does not appear over a refused value") {
+  SUBCASE("disks") { block(true); }
+  SUBCASE("memory") { block(false); }
+  again.send(op::set_data, set_body("/item", large));
+  again.send(op::set_data, set_body("/item", ""));
+  again.send(op::create, create_body("/ready"));
+  e.commit();
+  for (int write = 0; write < 3; ++write) CHECK(again.take().value().error() == err::system_error);
+  CHECK(again.call(op::create, create_body("/sent-after-the-errors")).error() == err::ok);
+}
+
+TEST_CASE_FIXTURE(blocked_session, "a session is not blocked by a create of an existing znode, or beside 0.11.0") {
+  SUBCASE("an existing znode") { block(true, op::create, create_body("/item")); }
+  SUBCASE("level 9") { block(true, op::del, path_version("/item"), 9); }
+  again.send(op::create, create_body("/refused", large));
+  e.commit();
+  e.tick(100);
+  CHECK(again.take().value().error() == commit::connection_loss);
 }
