@@ -153,11 +153,14 @@ void recovery_operator::back_up_other_ensemble() {
   machine.store = copy.inspect();
   const auto data = machine.directory_for(1);
   machine.mount_copy(data, former_node_);
-  const auto own = listing().series;
+  const auto all = listing();
+  const auto own = all.series;
+  // If the repository has lost the only backup of the current timeline, a retired one stands in until any current one has a backup.
+  const bool stays_head = !all.timelines.at(own).is_retired();
   try {
     const auto taken = backup::manual_backup(machine, {data}).execute();
     if (backup::series_of(taken.name) == own ||
-        !std::ranges::contains(backup::heads_of(copy.inspect().list_readable().timelines), own))
+        (stays_head && !std::ranges::contains(backup::heads_of(copy.inspect().list_readable().timelines), own)))
       world_.breach("listed_is_restorable", "the backup " + taken.name + " of another ensemble displaces ours");
     world_.count("backup of another ensemble kept apart");
   } catch (const persistence::storage_error& e) {
