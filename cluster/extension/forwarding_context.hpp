@@ -8,11 +8,12 @@
 #include <utility>
 
 #include "cluster/extension/without_chroot.hpp"
+#include "cluster/extension/znode_summary.hpp"
 
 namespace troupe::extension {
 
 template <class Gate>
-class forwarding_context final : public request_context, public has_chroot {
+class forwarding_context final : public request_context, public has_chroot, public has_summaries {
  public:
   forwarding_context(request_context& to, Gate gate)
       : to_(to),
@@ -29,6 +30,9 @@ class forwarding_context final : public request_context, public has_chroot {
 
   std::optional<znode> get(std::string_view path) override {
     return gate_.access([&] { return to_.get(path); });
+  }
+  std::optional<znode_summary> summary(std::string_view path) override {
+    return gate_.access([&] { return get_summary(to_, path); });
   }
   bool exists(std::string_view path) override {
     return gate_.access([&] { return to_.exists(path); });

@@ -115,6 +115,7 @@ def main(words):
     how = arguments(words)
     for number in (signal.SIGTERM, signal.SIGHUP):  # as Ctrl-C does: everything is ended and removed on the way out
         signal.signal(number, lambda got, _: sys.exit("ended by " + signal.Signals(got).name))
+    multiprocessing.set_start_method("spawn")  # The default method keeps a socket in the folder that `Machine` removes.
     failed = []
     show(name for name, _ in COLUMNS)
     with servers.Machine(3, not how.without_zookeeper) as machine:

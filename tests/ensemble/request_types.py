@@ -217,17 +217,18 @@ class Plugins(harness.EnsembleTest):
             self.assertIsNone(client.exists("/much0"))
             self.assertEqual(raw_call(client, "test.echo@2", b"{}"), "{two}{}")
 
-    def test_many_slow_calls_take_many_turns(self):
-        leader = self.ensemble.wait_for_all()
-        for node, name in (self.ensemble.followers()[0], "test.slow"), (leader, "test.slow-read"):
-            with raw.RawClient(self.ensemble.address(node), harness.PATIENCE_S) as client:
+    def test_a_ping_overtakes_many_slow_calls(self):
+        for name in "test.slow", "test.slow-read":
+            with raw.RawClient(self.ensemble.address(self.ensemble.wait_for_all()), harness.PATIENCE_S) as client:
                 client.connect()
-                harness.four_letter_word(self.ensemble.address(leader), "srst")
+                for _ in range(200):  # The gateway reads few requests ahead until it knows that the replies are small.
+                    client.request(raw.PING, xid=raw.PING_XID)
                 request = struct.pack(">ii", 1, raw.CREATE) + raw.create_body("/zookeeper/call/" + name, b"{}")
-                client.send(raw.string(request) * 200)
-                self.assertEqual({client.reply(1)[0] for _ in range(200)}, {0})
-            # Each call counts at least 32 units.
-            self.assertLess(self.ensemble.fresh_metrics(leader)["largest_step_work"], 32 * 50)
+                client.send(raw.string(request) * 300)
+                self.assertEqual({client.reply(1)[0] for _ in range(50)}, {0})
+                client.send(raw.string(struct.pack(">ii", raw.PING_XID, raw.PING)))
+                xids = [struct.unpack(">i", client.receive_frame()[:4])[0] for _ in range(251)]
+                self.assertLess(xids.index(raw.PING_XID), 250, name)
 
     def test_the_log_says_what_went_wrong_in_a_handler(self):
         client = self.client()

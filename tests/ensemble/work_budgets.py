@@ -49,6 +49,20 @@ class WorkBudgets(harness.EnsembleTest):
             self.assertEqual((error, struct.unpack(">i", results[:4])[0]), (0, CREATE))
         return zxid
 
+    def test_built_in_types_copy_no_values_that_they_do_not_need(self):
+        client = self.connect()
+        paths = ["/values/%d" % i for i in range(10)]
+        self.create(client, ["/values"])
+        for path in paths:
+            self.assertEqual(client.request(CREATE, create_body(path, bytes(1_000_000)))[0], 0)
+        self.word("srst")
+        for name, request, expected in (("troupe.list", {"path": "/values", "withStat": True}, b'"dataLength":1000000'),
+                                        ("troupe.bulk-update", {"items": [{"path": path, "action": "check"} for path in paths]}, b'"done":true')):
+            error, reply = client.request(CREATE, create_body("/zookeeper/call/" + name, json.dumps(request).encode()))
+            self.assertEqual(error, 0)
+            self.assertIn(expected, reply)
+        self.assertLess(self.ensemble.fresh_metrics(1)["largest_step_work"], STEP_WORK)
+
     def test_a_ping_overtakes_pipelined_scans(self):
         client = self.connect()
         self.create(client, ["/scan"])
