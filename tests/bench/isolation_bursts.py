@@ -191,6 +191,5 @@ def slow_snapshot(scene: Scene) -> Action:
 
 
 BURSTS = {
-    event.__name__.replace("_", "-"): event
-    for event in (slow_calls, first_states, console_list, console_delete, scrapes, watches_by_path, slow_snapshot)
+    event.__name__.replace("_", "-"): event for event in (slow_calls, first_states, console_list, console_delete, scrapes, watches_by_path, slow_snapshot)
 }
