@@ -103,6 +103,11 @@ void ensemble::check_apart(const node& from, const node& to, const zab::message&
     at(from.id).lineage = to.lineage;
     world_.count("emptied node rejoins the old quorum");
   }
+  // If the old quorum has ended before it gave that node any data, the node is still empty, and joins the new ensemble.
+  if (joins && from.lineage < current_ && to.lineage == current_ && to.up && to.zab->last_logged() != 0) {
+    observer_of(to).on_other_machine(from.id, observer_of(from).view_of(from.id));
+    at(from.id).lineage = to.lineage;
+  }
   // A leader that is down may have been wiped since it spoke.
   if (from.lineage == to.lineage || !to.up || to.zab->learners() == 0) return;
   const bool has_taken = std::holds_alternative<zab::truncated>(m.body) ||
