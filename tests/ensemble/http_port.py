@@ -168,16 +168,16 @@ class HttpPort(harness.EnsembleTest):
                 more.create("%s/%04d" % (top, number), ephemeral=first < 4000)
             more.commit()
         shown = self.json(CONSOLE + "znode", path=top)
+        before = self.ensemble.fresh_metrics(1)["bytes_received_count"]
         with ThreadPoolExecutor(1) as thread:
             deletion = thread.submit(self.json, CONSOLE + "delete", body=b"", path=top, czxid=shown["stat"]["czxid"],
                                      subtree_as_of=shown["read_at"])
             harness.wait_until(lambda: getattr(client.exists(top), "numChildren", 0) < 8000, "the deletion has begun")
-            before = self.ensemble.fresh_metrics(1)["bytes_received_count"]
             owner.stop()
             self.assertTrue(deletion.result()["done"])
         self.assertIsNone(client.exists(top))
-        # A batch for each znode that has vanished would be over 100 MB.
-        self.assertLess(self.ensemble.fresh_metrics(1)["bytes_received_count"] - before, 5_000_000)
+        # A batch that is filled up with further znodes may fail a few more times. One attempt for each znode would take over 70 MB.
+        self.assertLess(self.ensemble.fresh_metrics(1)["bytes_received_count"] - before, 25_000_000)
 
     def test_handlers_that_wait_hold_up_no_probe(self):
         leader = self.ensemble.wait_for_all()
