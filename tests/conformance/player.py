@@ -8,7 +8,7 @@ from replies import WRITES, Decoder, Malformed, Translation, event
 from sequences import ADD_WATCH, CLIENTS, EXISTS, GET_CHILDREN, GET_CHILDREN2, GET_DATA, HOME, REMOVE_WATCHES, UNKNOWN
 
 SESSION_MS = 40000  # the longest that both servers give: none expires under way
-NO_NODE = -101
+NO_NODE, UNIMPLEMENTED = -101, -6
 ANSWER_S = 20
 SET_WATCHES2 = 105
 
@@ -145,7 +145,9 @@ class Side:
         told = client.ask(op, body)
         if isinstance(told[-1], tuple):
             client.remember_watch(op, body, told[-1][1])
-        while op == UNKNOWN and client.connection and told[-1] != "no answer":  # the end of the connection may come a moment after the reply
+        # A check outside a multi is unknown too. The end of the connection may come a moment after the reply.
+        is_unknown = op == UNKNOWN or (op == raw.CHECK and told[-1][:2] == (True, UNIMPLEMENTED))
+        while is_unknown and client.connection and told[-1] != "no answer":
             told += client.received(None, op)
         return told
 
