@@ -171,14 +171,17 @@ class Disks(unittest.TestCase):
     def test_a_consumer_empties_a_queue_while_the_producers_of_its_session_are_refused(self):
         client = self.client_of_full_node({})
         session = client.client_id
+        refused = [client.create_async("/queue/n-", sequence=True) for _ in range(4)]
+        client.get("/queue/0")
+        refused.append(client.create_async("/queue/n-", sequence=True))
+        for write in refused[:-1]:
+            self.assertRaises(ConnectionLoss, write.get, timeout=PATIENCE_S)
+        client.retry(client.delete, "/queue/0")
+        self.assertRaises(ConnectionLoss, refused[-1].get, timeout=PATIENCE_S)
+        # The session is blocked now, so the reserve takes its small writes.
+        client.create("/queue/n-", sequence=True)
         for item in client.get_children("/queue"):
-            refused = [client.create_async("/queue/n-", sequence=True) for _ in range(4)]
-            client.get(f"/queue/{item}")
-            refused.append(client.create_async("/queue/n-", sequence=True))
-            for write in refused[:-1]:
-                self.assertRaises(ConnectionLoss, write.get, timeout=PATIENCE_S)
-            client.retry(client.delete, f"/queue/{item}")
-            self.assertRaises(ConnectionLoss, refused[-1].get, timeout=PATIENCE_S)
+            client.delete(f"/queue/{item}")
         self.assertEqual((client.get_children("/queue"), client.client_id), ([], session))
 
     def test_fail_refused_writes_gives_an_application_the_error(self):
